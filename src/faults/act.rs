@@ -1,4 +1,4 @@
-//! What others do in a run, and what strikes.
+//! The scheduled actions of a run: what users, controllers and kubelets do, and timed faults.
 
 use super::fault::Fault;
 use super::rival_memory::RivalBinding;
@@ -6,66 +6,67 @@ use crate::api;
 use crate::model::{Instant, PodKey, Str};
 use crate::sim::volumes::Order;
 
-/// Something that somebody other than the scheduler does, or that strikes.
+/// An action of somebody other than Quorate, or a fault that occurs at a planned time.
 #[derive(Clone, Debug)]
 pub enum Act {
     Create(Box<api::Pod>),
-    /// Gracefully: a pod on a node takes some time to end.
+    /// Deletes a pod gracefully: a pod on a node takes some time to terminate.
     Delete(PodKey),
-    /// At once, if the name still belongs to this uid.
+    /// Removes a pod at once, if the pod with this name still has this uid.
     Remove(PodKey, String),
     Relabel(PodKey),
     Ungate(PodKey),
-    /// Deleted and made anew under the same name.
+    /// Deletes a pod, and creates a new pod with the same name.
     Recreate(PodKey),
-    /// The same, and the new pod has a scheduling gate for a while.
+    /// Like `Recreate`, but the new pod has a scheduling gate for a while.
     RecreateGated(PodKey),
-    /// The node's kubelet takes the pod in, or refuses it.
+    /// The node's kubelet admits the pod with this uid, or rejects it for lack of room.
     Admit(PodKey, String),
-    /// The pod has done its work.
+    /// A running pod completes, and enters the phase `Succeeded`.
     Finish(PodKey),
     /// The other scheduler looks for a node for one of its pods.
     RivalBinds(PodKey),
-    /// It gets a pod that needs the room of this member on this node.
+    /// The other scheduler gets a new pod that needs the room of this member on this node.
     RivalCovets(PodKey, Str),
     RivalLands(Box<RivalBinding>),
-    /// Somebody changes a pod in nothing that matters, and again until then.
+    /// Somebody edits a field of a pod that is irrelevant for scheduling, repeatedly
+    /// until this time.
     Edit(PodKey, Instant),
-    /// The node's kubelet rejects a pod, whatever it asks for.
+    /// The node's kubelet rejects a pod, regardless of the pod's requests.
     Reject(PodKey),
-    /// Something happens to a node.
+    /// A node is changed at random, for example tainted or shrunk, or is deleted.
     Flap(PodKey),
     Restore(Box<api::Node>),
-    /// Pods of a node that is gone are removed.
+    /// The pods of this deleted node are removed.
     Collect(PodKey),
     Strike(Fault),
-    /// The API servers forget what was written.
+    /// The API servers drop their history of writes, so no watch can resume from an older version.
     Forget,
-    /// Whoever made the pod makes its claims.
+    /// The creator of this pod creates the pod's claims.
     Claim(PodKey),
-    /// The controller of volumes looks at a claim.
+    /// The volume controller reconciles this claim.
     LookAt(PodKey),
-    /// The driver is through with an order.
+    /// The storage driver finishes a request for a volume: it creates the volume, or fails.
     Fill(Box<Order>),
-    /// A driver says how much room it has.
+    /// The storage driver publishes its free capacity.
     PublishRoom,
     /// Somebody deletes the claims of a pod.
     DropClaims(PodKey),
-    /// A claim that is being deleted goes, if nobody uses it.
+    /// A claim that is being deleted is removed, unless a pod on a node uses it.
     ReleaseClaim(PodKey),
     /// Somebody deletes a disk, unless it is bound.
     DropDisk(PodKey),
-    /// The controller of namespaces finishes a deletion.
+    /// The namespace controller finishes the deletion of this namespace.
     EmptyNamespace(Str),
     Controller(ControllerAct),
 }
 
-/// Something that happens only in a run with repair.
+/// An action that occurs only in a run whose cluster has databases and other workloads.
 #[derive(Clone, Debug)]
 pub enum ControllerAct {
     /// A user creates the database at this position of the plan.
     CreateDatabase(usize),
-    /// The controllers of the workload with this name and of its budget look at it.
+    /// The workload with this name and its PodDisruptionBudget are reconciled.
     Reconcile(Str),
     /// kube-scheduler tries its pending pods.
     SchedulePending,

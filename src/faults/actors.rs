@@ -1,4 +1,4 @@
-//! Everybody else in the cluster: users, controllers and kubelets.
+//! Simulates the other actors in the cluster: users, controllers and kubelets.
 
 use std::sync::Arc;
 
@@ -15,15 +15,15 @@ use crate::api::{self, Object as _};
 use crate::model::PodKey;
 use crate::sim::controllers::{admits, set_ready};
 
-/// How long a kubelet takes to look at a pod, in milliseconds.
+/// How long a kubelet takes to react to a new pod on its node, in milliseconds.
 const KUBELET_MS: (u64, u64) = (300, 2_000);
-/// How long a pod takes to end, in milliseconds.
+/// How long a deleted pod takes to terminate, in milliseconds.
 const GRACE_MS: (u64, u64) = (200, 10_000);
-/// How long a node stays away, in milliseconds.
+/// How long a node stays deleted or changed until it is restored, in milliseconds.
 const AWAY_MS: (u64, u64) = (500, 60_000);
 
 impl World<'_> {
-    /// Writes what is there from the start, and plans what comes.
+    /// Creates the objects that exist from the start, and schedules the planned actions.
     pub(super) fn populate(&mut self) {
         self.list_disks();
         for class in self.plan.classes() {
@@ -97,8 +97,8 @@ impl World<'_> {
         }
     }
 
-    /// A kubelet takes care of the pods that come to its node; pods of a node that is gone are
-    /// removed by and by.
+    /// Schedules the reaction to a write: a kubelet admits a pod that was bound to its node, and
+    /// the pods of a deleted node are removed. Both happen after a short delay.
     pub(super) fn kubelet_sees(&mut self, write: &StoredWrite) {
         let wait = self.dice.others.millis(KUBELET_MS.0, KUBELET_MS.1);
         let at = self.now.plus(wait);
@@ -127,7 +127,7 @@ impl World<'_> {
     pub(super) fn relabel(&mut self, key: &PodKey) {
         self.uids += 1;
         let value = format!("v{}", self.uids);
-        // Every third time the pod leaves its group.
+        // About one time in three, the pod also loses its `app` label, and so leaves its group.
         let leaves = self.uids.is_multiple_of(3);
         self.change(key, |pod| {
             let kept = pod.metadata.labels.iter().filter(|(key, _)| !leaves || ***key != *"app");
@@ -136,7 +136,7 @@ impl World<'_> {
         });
     }
 
-    /// The pod is deleted, and another one takes its name.
+    /// Deletes a pod, and creates a new pending pod with the same name.
     pub(super) fn recreate(&mut self, key: &PodKey, gated: bool) {
         let Some(mut pod) = self.pod(key).cloned() else { return };
         self.remove(Kind::Pod, key);
@@ -158,7 +158,8 @@ impl World<'_> {
         self.write(Writer::Other, StoredObject::Pod(Arc::new(pod)), None);
     }
 
-    /// A pod on a node gets time to end; one without is gone at once.
+    /// Deletes a pod gracefully. A pod on a node takes time to terminate. A pod without a node
+    /// usually disappears at once.
     pub(super) fn mark_deleted(&mut self, key: &PodKey) {
         let Some(pod) = self.pod(key) else { return };
         if pod.metadata.deletion_timestamp.is_some() {
@@ -179,7 +180,7 @@ impl World<'_> {
         self.push(end, WorldEvent::Act(Act::Remove(key.clone(), uid)));
     }
 
-    /// Somebody else binds a pod of ours.
+    /// Binds a pending pod to a random node, as if somebody other than Quorate had done so.
     pub(super) fn bind_elsewhere(&mut self, key: &PodKey) {
         let nodes: Vec<_> = self.history.nodes.keys().cloned().collect();
         if let Some(node) = self.dice.others.pick(&nodes).cloned() {
@@ -206,7 +207,8 @@ impl World<'_> {
         }
     }
 
-    /// The kubelet admits a pod if there is room beside those that it has admitted.
+    /// The kubelet admits a pod if it fits beside the pods that already run on the node. Otherwise
+    /// the pod fails.
     fn admit(&mut self, key: &PodKey, uid: &str) {
         let Some(pod) = self.pod(key).filter(|pod| *pod.metadata.uid == *uid) else {
             return;
@@ -214,7 +216,7 @@ impl World<'_> {
         let Some(node) = self.history.nodes.get(&PodKey::new("", &*pod.spec.node_name)) else {
             return;
         };
-        // A kubelet that is back may be asked twice.
+        // A pod may come up for admission twice if its node has returned from an outage.
         if self.plan.workloads.is_some() && &*pod.status.phase != "Pending" {
             return;
         }
@@ -263,7 +265,7 @@ impl World<'_> {
                 restored.metadata.uid = format!("{}-{}", key.name, self.uids).into();
             }
         }
-        // Some changes stay, but no node stays away for ever.
+        // Some changes of a node are permanent, but a deleted node is always restored.
         let gone = !self.history.nodes.contains_key(key);
         if !away && (gone || self.uids.is_multiple_of(2)) {
             self.away.insert(key.name.clone());
@@ -271,7 +273,7 @@ impl World<'_> {
         }
     }
 
-    /// The pods of a node that is gone go, too.
+    /// Removes the pods of a deleted node, unless the node exists again.
     fn collect(&mut self, node: &PodKey) {
         if self.history.nodes.contains_key(node) {
             return;
@@ -283,7 +285,8 @@ impl World<'_> {
         }
     }
 
-    /// Writes a pod in a new state, if there is one and it has changed.
+    /// Applies `change` to a pod and stores the result. Does nothing if the pod is
+    /// missing or unchanged.
     pub(super) fn change(&mut self, key: &PodKey, change: impl FnOnce(&mut api::Pod)) {
         let Some(old) = self.pod(key) else { return };
         let mut new = old.clone();

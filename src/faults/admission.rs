@@ -1,5 +1,5 @@
-//! What the API server does with calls about a tenant's pods: webhooks refuse them or take their
-//! time, and some pods cannot grow. And what else happens to these pods.
+//! Simulates how the API server handles calls about the tenant's pods: webhooks reject or delay the
+//! calls, and pods of the maximum size accept no writes. Also edits and rejects these pods.
 
 use super::events::Admission;
 use super::events::{CallFate, CallInFlight, WorldEvent};
@@ -11,21 +11,22 @@ use crate::model::{Instant, PodKey};
 use crate::scheduler::{Op, Outcome, RepairOp};
 use crate::sim::rules::{Ruling, rule};
 
-/// What a webhook answers that refuses, or that nobody serves.
+/// The HTTP status if a webhook rejects a call, or if the webhook has no server.
 pub(super) const DENIED: u16 = 403;
-/// What the API server answers where an object cannot grow.
+/// The HTTP status if a write would make an object larger than the API server allows.
 pub(super) const TOO_LARGE: u16 = 413;
 /// How long a slow webhook takes, in milliseconds.
 const SLOW_MS: (u64, u64) = (5_000, 30_000);
-/// The same where several processes elect a leader: no lease bears calls that come much later.
+/// How long a slow webhook takes if several processes elect a leader, in milliseconds. It is short,
+/// because a lease does not protect against calls that are carried out much later.
 const SLOW_ELECTED_MS: (u64, u64) = (100, 600);
-/// So many calls in a thousand a slow webhook admits.
+/// Of a thousand calls, how many a slow webhook admits.
 const ADMITTED_PERMILLE: u64 = 500;
-/// How soon after a change somebody changes a busy pod again, in milliseconds.
+/// The time between two edits of a pod that the tenant changes constantly, in milliseconds.
 const EDIT_MS: (u64, u64) = (20, 200);
 
 impl World<'_> {
-    /// Asks the webhook. Returns whether the call goes no further now.
+    /// Passes a call to the webhook. Returns true if the webhook rejects or delays the call.
     pub(super) fn is_kept_by_webhook(&mut self, call: &CallInFlight, key: &PodKey) -> bool {
         let id = (call.who, call.id);
         match self.verdicts.get(&id).copied().unwrap_or(call.admission) {
@@ -55,21 +56,23 @@ impl World<'_> {
         true
     }
 
-    /// What becomes of a pod, and of those that cannot grow nothing.
+    /// Decides how the API server handles a call about a pod. It refuses changes to a pod of
+    /// the maximum size.
     pub(super) fn judge(&mut self, op: &Op, key: &PodKey) -> Ruling {
         let pod = self.pod(key);
         let is_full = pod.is_some_and(tenant::is_full);
         match rule(op, pod) {
-            // The API server answers 403, which the daemon reads as the end of the pod.
+            // A real API server answers 403. The daemon treats that as if the pod were gone.
             _ if self.binds_in_deleted_namespace(op) => Ruling::Refused(404),
-            // Each renewal writes another time, which the rules for all simulations do not know.
+            // Each renewal writes a new time. The shared `rule` does not model that time.
             Ruling::Unchanged if matches!(op, Op::Repair(RepairOp::RenewHold { .. })) => {
                 let mut hold = pod.cloned().unwrap_or_default();
                 hold.metadata.annotations.insert(RENEWED.into(), self.now.0.to_string().into());
                 Ruling::Changed(Box::new(hold))
             }
-            // Without a fence nobody learns whether a pod is bound, and its room is taken for ever:
-            // once faults are over there is as much room in the pod as a fence needs.
+            // A pod of the maximum size accepts fences and nominations once the faults have ended.
+            // Without a fence, Quorate would never learn whether the pod is bound, and would
+            // reserve its room for ever.
             Ruling::Changed(_)
                 if is_full
                     && !(self.healed && matches!(op, Op::Fence { .. } | Op::Nominate { .. })) =>
@@ -83,12 +86,13 @@ impl World<'_> {
         }
     }
 
-    /// Such a binding is refused for good: a namespace terminates until all its pods are gone.
+    /// Whether the call binds a pod in a terminating namespace. Such a binding can never succeed,
+    /// because the namespace keeps terminating until all its pods are gone.
     pub(super) fn binds_in_deleted_namespace(&self, op: &Op) -> bool {
         matches!(op, Op::Bind { pod, .. } if self.history.is_terminating(&pod.namespace))
     }
 
-    /// Somebody changes what matters to nobody, and will do so again.
+    /// Changes an irrelevant annotation of a pod, and schedules the next such edit.
     pub(super) fn edit(&mut self, key: PodKey, until: Instant) {
         if self.healed || self.now >= until || self.pod(&key).is_none() {
             return;
@@ -100,7 +104,7 @@ impl World<'_> {
         self.push(self.now.plus(again), WorldEvent::Act(super::act::Act::Edit(key, until)));
     }
 
-    /// The kubelet rejects a pod that did not come from a scheduler.
+    /// The kubelet rejects a pod that named its node itself, without a scheduler.
     pub(super) fn reject(&mut self, key: &PodKey) {
         self.inject(Fault::Tenant, || format!("{key} is rejected by its kubelet"));
         self.change(key, |pod| {
@@ -113,7 +117,8 @@ impl World<'_> {
         let webhook = self.plan.webhook.filter(|_| !self.healed)?;
         let concerned = match op {
             Op::Bind { .. } => true,
-            // A change that cannot be made for another reason comes to no webhook.
+            // A write that fails for another reason, or changes nothing, does not
+            // reach the webhook.
             _ => webhook.sees_status && matches!(rule(op, self.pod(key)), Ruling::Changed(_)),
         };
         (concerned && &*key.namespace == tenant::NAMESPACE).then_some(webhook)

@@ -1,5 +1,5 @@
-//! Disturbs a pod that has just entered a phase. Some phases last for milliseconds, so a
-//! disturbance at a random time would hardly ever meet them.
+//! Disturbs a pod that has just entered a scheduling phase. Some phases last for milliseconds, so a
+//! disturbance at a random time would hardly ever hit a pod in them.
 
 use std::sync::Arc;
 
@@ -18,9 +18,11 @@ use crate::api::phase::PhaseName;
 use crate::api::{self, Kind, Object as _};
 use crate::model::{Instant, PodKey, Str};
 
-/// Of a thousand pods that enter a phase, so many are disturbed, but only one in each run.
+/// Of a thousand pods that enter a phase, how many are disturbed. Each run disturbs only one pod
+/// for each phase.
 const AIMED_PERMILLE: u64 = 400;
-/// A run has little left to test without its namespace, so only so many of a thousand lose it.
+/// How often in a thousand the deletion of the pod's namespace is among the possible disturbances.
+/// It is rare, because a run has little left to test without its namespace.
 const NAMESPACE_PERMILLE: u64 = 300;
 /// How long a finalizer keeps a pod, and how long the namespace controller waits, in milliseconds.
 const FINALIZER_MS: (u64, u64) = (10_000, 200_000);
@@ -42,7 +44,8 @@ impl World<'_> {
             possible.extend([NodeTainted, NodeLost, NodeDeleted]);
         }
         let Some(disturbance) = dice.pick(&possible).copied() else { return };
-        // A gated pod has a node only while its hold lasts, which is too rare to let it pass.
+        // A gated pod has a node only while its hold lasts. That is rare, so such a pod is
+        // always disturbed.
         let is_rare = phase == PhaseName::Gated && node.is_some();
         let mut is_drawn = || dice.permille(AIMED_PERMILLE) && self.aimed.insert(phase);
         if self.healed || !is_pending || !(is_rare || is_drawn()) {
@@ -79,8 +82,8 @@ impl World<'_> {
         }
     }
 
-    /// The pods of a deleted namespace go. Its workloads and claims stay, as if they were restored
-    /// at once, so that the run can go on.
+    /// Removes a terminating namespace and its pods. Its workloads and claims stay, as if they were
+    /// restored at once, so that the run can continue.
     pub(super) fn empty_namespace(&mut self, name: &Str) {
         let pods = self.history.pods.keys().filter(|key| key.namespace == *name);
         for key in pods.cloned().collect::<Vec<_>>() {

@@ -1,4 +1,5 @@
-//! Many seeds, on several threads, and the report on them. Each seed runs on one thread and alone.
+//! Runs many seeds on several threads, and reports the results. Each seed runs on a single thread,
+//! independently of the others.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -19,14 +20,14 @@ use super::world::Setup;
 use crate::framework::ProfileError;
 use crate::planted::{Bug, plant};
 
-/// The version of the report's fields.
+/// The version of the report's JSON format.
 pub const SCHEMA: &str = "quorate.dev/simulate-faults/v1";
-/// One seed in so many is run twice, to see that nothing but the seed decides.
+/// One of this many seeds is run twice, to check that the result depends only on the seed.
 const TWICE_EVERY: u64 = 100;
-/// So many violations are made smaller and told; the others are counted.
+/// The most violations that are shrunk and described in the report. The others are only counted.
 const TOLD_MAX: usize = 3;
 
-/// What to run.
+/// The settings of a simulation over a range of seeds.
 #[derive(Clone)]
 pub struct Campaign<'a> {
     pub setup: Setup<'a>,
@@ -34,7 +35,7 @@ pub struct Campaign<'a> {
     pub seeds: Range<u64>,
     pub bug: Option<Bug>,
     pub threads: usize,
-    /// Stop once a promise is broken.
+    /// Whether to stop after the first seed that breaks a promise.
     pub until_broken: bool,
 }
 
@@ -44,7 +45,7 @@ pub struct CampaignReport {
     pub schema: &'static str,
     pub seeds: Seeds,
     pub faults: String,
-    /// The bug that was planted.
+    /// The name of the bug that was switched on deliberately, to test that the checker finds it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub planted: Option<String>,
     /// How many seeds were run, and how many of them twice.
@@ -52,10 +53,10 @@ pub struct CampaignReport {
     pub repeated: u64,
     /// How many seeds broke a promise.
     pub violated: usize,
-    /// The first of them.
+    /// The details of the first few seeds that broke a promise.
     pub violations: Vec<Violation>,
     pub injected: Injected,
-    /// How often the extender was asked, and what it has done.
+    /// How often the extender was asked, and how often it failed, was slow or refused nodes.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub extender: BTreeMap<&'static str, u64>,
     pub decisions_hash: String,
@@ -64,7 +65,7 @@ pub struct CampaignReport {
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Seeds {
     pub from: u64,
-    /// The first that was not run.
+    /// The end of the range of seeds, exclusive.
     pub to: u64,
 }
 
@@ -75,11 +76,11 @@ pub struct Violation {
     pub seed: u64,
     pub invariant: &'static str,
     pub text: String,
-    /// The fewest faults that were found to do it.
+    /// The smallest set of faults that was found to break the promise.
     pub faults: Vec<&'static str>,
     /// How many pods the smallest run has.
     pub pods: usize,
-    /// What to run to see it again.
+    /// The command that reproduces the violation.
     pub command: String,
     pub trace: Vec<String>,
 }
@@ -94,12 +95,12 @@ pub(crate) struct CampaignMode {
 }
 
 impl Campaign<'_> {
-    /// Runs all seeds. `progress` is told how many are done.
+    /// Runs all seeds. Calls `progress` with the number of finished seeds.
     pub fn run(&self, progress: impl Fn(u64) + Sync) -> Result<CampaignReport, ProfileError> {
         Ok(self.run_in(CampaignMode { repair: false, shrink: true }, progress)?.0)
     }
 
-    /// The same in any mode.
+    /// Like `run`, but in the given mode. Also returns the counts of repairs and of disturbances.
     pub(crate) fn run_in(
         &self,
         mode: CampaignMode,
@@ -146,7 +147,8 @@ impl Campaign<'_> {
             }
         };
         std::thread::scope(|scope| {
-            // A thread that panics makes the scope panic, unless somebody has joined it.
+            // The threads are not joined explicitly, so a panic in any of them makes
+            // the scope panic.
             for _ in 0..self.threads.max(1) {
                 scope.spawn(work);
             }

@@ -1,43 +1,43 @@
-//! The oracle: watches every call and every write, and says which promise was broken. It reads the
-//! history and what was sent to each process, and shares no code with the core.
+//! The checker observes every call and every write, and reports which promise was broken. It reads
+//! the history and the data that each process has received, and shares no code with the scheduler.
 //!
 //! | invariant | promise |
 //! |---|---|
 //! | S1 | a pod is bound once, and never promised to two nodes at a time |
-//! | S2 | no node is given more than it has, as far as anybody could know |
+//! | S2 | no node is overcommitted, as far as the process could know |
 //! | S3 | required constraints hold |
-//! | S5 | pods of others, gated pods and pods that are going are left alone |
-//! | S6 | nothing is sent later than its time, nor while the picture is old |
-//! | S7 | a leader knows what those before it have bound, and leaves no binding in doubt |
-//! | S8 | the patience that the API server asks for is had |
+//! | S5 | pods of other schedulers are not written; gated and terminating pods are not bound |
+//! | S6 | nothing is sent after its deadline, or decided on an outdated view of the cluster |
+//! | S7 | a leader knows the bindings of earlier leaders, and settles its own before it resigns |
+//! | S8 | a process waits as long as a 429 response asks for |
 //! | S9 | no audit finds the cache to differ from the API server |
-//! | S10 | a volume has one claim, and holds what that asks for |
-//! | S11 | a pod is bound when its claims are, and where their volumes are reached |
-//! | S12 | a claim is not promised to a node while its pod may land on another |
-//! | S13 | nor to one whose driver says that it has no room |
+//! | S10 | a volume belongs to one claim, and has at least the requested size |
+//! | S11 | a pod is bound only after its claims, and only to a node that reaches their volumes |
+//! | S12 | a claim is not assigned to a node while its pod can still be bound to another one |
+//! | S13 | a claim is not assigned to a node for which the driver reports too little storage |
 //! | S14 | no pod is evicted twice, or for a pod that does not need its room or cannot use it |
 //! | S15 | no eviction and no preemption stops a database |
-//! | S16 | a member moves only while its nodes and the others work, and not in a zone outage |
+//! | S16 | a member moves only while its nodes and all other members work, and no zone is down |
 //! | S17 | no pod is evicted without a stored Move |
 //! | S18 | only pods that may be moved or displaced are evicted |
 //! | S19 | moves do not repeat without end |
 //! | S20 | preemption for one pod does not repeat without end |
 //! | S21 | holds never run, and are limited in number |
 //! | S22 | the eviction guard lets no member go that a database needs |
-//! | S23 | a hold keeps only room that its member can use, and counts twice only for a rival |
+//! | S23 | a hold keeps only usable room, and counts beside the old pod only if a pod competes |
 //! | S24 | no placeholder can run, and an anchor keeps only a node that its member asked for |
 //! | S25 | the other scheduler strands no member on a volume that Quorate has ordered |
-//! | S26 | a pod goes only to a node of the latest answer of its extender |
+//! | S26 | a pod goes only to a node that the extender's latest answer accepts |
 //! | T1 | a tenant whose pods make trouble delays nobody else |
 //! | L1 | once faults end, every pod that fits somewhere is bound, if need be after evictions |
-//! | L2 | no pod is lost: what waits in the API waits in the queue |
-//! | L3 | the cache is what the API server has |
-//! | L4 | then nothing is written or listed any more |
+//! | L2 | each pod that is pending in the API server is in the queue |
+//! | L3 | the cache contains exactly what the API server has |
+//! | L4 | in a quiet cluster, nothing is written or listed |
 //! | L5 | a process that is asked to stop ends within 10 s |
 //! | L6 | a process with nothing to do keeps no core busy |
 //! | L7 | once faults end, every move ends |
-//! | L8 | and every easy repair is made |
-//! | L9 | and no hold is left |
+//! | L8 | once faults end, every easy repair is made |
+//! | L9 | once faults end, no hold is left |
 
 mod delays;
 mod easy_repairs;
@@ -70,13 +70,13 @@ use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::{AuditResults, Effect, EffectId, Op, Outcome, RepairOp, Reply};
 use rustc_hash::FxHashMap;
 
-/// A picture older than this must not be decided on.
+/// A process must not decide on a view of the cluster that is older than this.
 const STALE_AFTER: Duration = Duration::from_secs(90);
-/// What a decision may still be under way when the picture turns old.
+/// Extra time beyond `STALE_AFTER` for a decision that is in progress when the view becomes stale.
 const STALE_GRACE: Duration = Duration::from_secs(4);
-/// No patience is longer, whatever the API server asks for.
+/// The longest wait after a 429 response, even if its `Retry-After` asks for more.
 const PATIENCE_MAX: Duration = Duration::from_secs(60);
-/// The patience that is meant where none is named.
+/// The wait after a 429 response that has no `Retry-After`.
 const PATIENCE_DEFAULT: Duration = Duration::from_secs(1);
 
 /// A promise that was broken.
@@ -84,11 +84,12 @@ const PATIENCE_DEFAULT: Duration = Duration::from_secs(1);
 pub struct Broken {
     pub invariant: &'static str,
     pub text: String,
-    /// Names to look for in the trace.
+    /// The names of the objects involved. The report shows the lines of the trace
+    /// that mention them.
     pub about: Vec<String>,
 }
 
-/// Watches.
+/// Observes the calls and writes of a run, and records the first broken promise.
 #[derive(Debug, Default)]
 pub struct Checker {
     pub mirrors: BTreeMap<usize, Mirror>,
@@ -98,38 +99,40 @@ pub struct Checker {
     preemption: PreemptionRecord,
     own_pods: OwnPodRecord,
     posts: Vec<Post>,
-    /// The last binding of each pod that a process decided, since it was started.
+    /// The latest binding that each process has decided for each pod uid since the process started.
     latest: BTreeMap<(usize, Str), PostId>,
-    /// Where a process has last said that a pod is going to be: its claims are being made ready.
+    /// The node to which each process has last nominated each pod uid, for example while the pod's
+    /// claims are being bound.
     expected: FxHashMap<(usize, Str), Str>,
     /// The nodes that a process had chosen for pending pods, before and after its last turn.
     chosen: BTreeMap<usize, [Vec<(PodKey, Str)>; 2]>,
-    /// The bindings that have been decided and have not left yet.
+    /// The bindings that a process has decided but not sent yet.
     wanted: BTreeMap<(usize, EffectId), PostId>,
-    /// The bindings that have left, and whose process has no answer that reports the outcome.
+    /// The bindings that were sent, and whose process has no answer that reports the outcome.
     unanswered: BTreeMap<(usize, EffectId), PostId>,
-    /// Who bound a pod.
+    /// Who has bound each pod, by uid.
     bound_by: FxHashMap<Str, Writer>,
-    /// The candidates, by process.
+    /// What each process that takes part in the leader election knows about its lease.
     candidates: FxHashMap<usize, LeaseKnowledge>,
-    /// Until when each process is to be patient, and since when it knows.
+    /// For each process, when its wait after a 429 response ends, and when it got the last
+    /// such response.
     patience: FxHashMap<usize, (Instant, Instant)>,
     pub broken: Option<Broken>,
 }
 
-/// What a process may know of its right to write.
+/// What a process can know about whether it still holds the lease.
 #[derive(Debug, Default)]
 struct LeaseKnowledge {
     /// The last write of the lease: its number, and when it was sent.
     write: Option<(u64, Instant)>,
-    /// When the last write that was answered well was sent.
+    /// When the process sent the last write of the lease whose success was confirmed to it.
     renewed: Option<Instant>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PostId(usize);
 
-/// A binding that was decided.
+/// A binding that a process has decided to send.
 #[derive(Debug)]
 struct Post {
     process: usize,
@@ -137,41 +140,41 @@ struct Post {
     uid: Str,
     node: Str,
     resource_version: Str,
-    /// Copies of it that may still arrive, or leave.
+    /// How many copies of the request may still be sent or arrive.
     copies: u32,
-    /// It has left its process.
+    /// Whether the process has sent the request.
     left: bool,
     landed: bool,
-    /// The pods that were known to count on the node.
+    /// The uids of the pods that the process knew to be on the node, or on their way to it.
     known: BTreeSet<Str>,
-    /// The node as it was known.
+    /// The node as the process knew it when it decided.
     seen: Option<Arc<api::Node>>,
-    /// The uids of the pod's claims as they were known.
+    /// The uids of the pod's claims, as the process knew them when it decided.
     claims: BTreeSet<Str>,
 }
 
-/// What a process wants done, or does.
+/// A call that a process has decided on or is sending.
 #[derive(Clone, Copy)]
 pub struct Wanted<'a> {
     pub process: usize,
     pub effect: &'a Effect,
-    /// On the clock of the process.
+    /// The current time on the clock of the process.
     pub now: Instant,
 }
 
 impl Checker {
-    /// A process starts from nothing.
+    /// Resets the records of a process that starts or restarts with no state.
     pub fn started(&mut self, process: usize) {
         self.mirrors.insert(process, Mirror::default());
         self.latest.retain(|(other, _), _| *other != process);
         self.expected.retain(|(other, _), _| *other != process);
         self.chosen.remove(&process);
-        // What the one before it wanted has left or never will.
+        // The previous process will never send the calls that it has not sent yet.
         let all: Vec<_> =
             self.wanted.keys().filter(|(other, _)| *other == process).copied().collect();
         all.into_iter().for_each(|(_, id)| self.stays(process, id));
         self.unanswered.retain(|(other, _), _| *other != process);
-        // What has left has landed by now or is lost.
+        // The calls that the previous process has sent have arrived by now, or are lost.
         let left = self.posts.iter_mut().filter(|post| post.process == process);
         left.for_each(|post| post.copies = 0);
         self.preemption.restarts(process);
@@ -180,13 +183,15 @@ impl Checker {
         self.candidates.remove(&process);
     }
 
-    /// The scheduler wants something done. Bindings count from then on.
+    /// Checks a call that the scheduler has just decided on. From now on, a binding takes
+    /// room on its node.
     pub fn wants(&mut self, sent: Wanted<'_>, history: &History) {
         let (uid, key) = match &sent.effect.op {
             Op::Bind { pod, uid, .. } => (uid.clone(), pod),
             Op::Nominate { pod, .. } | Op::DeletePod { pod, .. } if is_hold(pod) => return,
             Op::Nominate { pod, uid, node } => {
-                // What is taken back may be meant again without a word, as long as it still stands.
+                // A withdrawn nomination stays in `expected`. As long as the pod still shows that
+                // nomination, the process may choose the node again without a new call.
                 if !node.is_empty() {
                     self.expected.insert((sent.process, uid.clone()), node.clone());
                     self.preemption.nominates(sent.process, uid);
@@ -224,7 +229,7 @@ impl Checker {
         self.remember(sent, uid, history);
     }
 
-    /// A call leaves its process. Says which binding it is.
+    /// Checks a call when its process sends it. Returns the id of the binding, if the call is one.
     pub fn leaves(&mut self, sent: Wanted<'_>) -> Option<PostId> {
         if sent.now > sent.effect.not_after {
             self.report("S6", format!("sent after its time: {:?}", sent.effect.op), &[]);
@@ -245,7 +250,7 @@ impl Checker {
         post
     }
 
-    /// A candidate sends a call about the lease.
+    /// Records that a process sends a call about the lease.
     pub fn stands(&mut self, process: usize, call: &lease::LeaseCall, now: Instant) {
         let candidate = self.candidates.entry(process).or_default();
         if call.request != lease::LeaseRequest::Get {
@@ -253,7 +258,7 @@ impl Checker {
         }
     }
 
-    /// A candidate reads the answer to a call.
+    /// Records the answer to a call about the lease. A successful write counts as a renewal.
     pub fn elected(&mut self, process: usize, number: u64, answer: &lease::LeaseAnswer) {
         let Some(candidate) = self.candidates.get_mut(&process) else { return };
         if let (Some((write, sent)), lease::LeaseAnswer::Found(_)) = (candidate.write, answer)
@@ -263,13 +268,14 @@ impl Checker {
         }
     }
 
-    /// A call never leaves.
+    /// Records that a decided call will never be sent.
     pub fn stays(&mut self, process: usize, id: EffectId) {
         let post = self.wanted.remove(&(process, id));
         self.arrived(post, false);
     }
 
-    /// A copy of a binding arrived, or was lost for good.
+    /// Records that one copy of a binding has arrived or is lost. `landed` says whether it
+    /// bound the pod.
     pub fn arrived(&mut self, post: Option<PostId>, landed: bool) {
         if let Some(post) = post.and_then(|PostId(at)| self.posts.get_mut(at)) {
             post.copies = post.copies.saturating_sub(1);
@@ -277,21 +283,21 @@ impl Checker {
         }
     }
 
-    /// No copy of a binding lands any more.
+    /// Records that the API server refuses all copies of a binding, so none can succeed any more.
     pub fn denied(&mut self, post: Option<PostId>) {
         if let Some(post) = post.and_then(|PostId(at)| self.posts.get_mut(at)) {
             post.copies = 0;
         }
     }
 
-    /// One more copy of a binding is under way.
+    /// Records that one more copy of a binding is in flight.
     pub fn copied(&mut self, post: Option<PostId>) {
         if let Some(post) = post.and_then(|PostId(at)| self.posts.get_mut(at)) {
             post.copies += 1;
         }
     }
 
-    /// A process reads the answer to a binding.
+    /// Records the answer to a binding, and the wait that a 429 response asks for.
     pub fn answered(&mut self, process: usize, now: Instant, reply: &Reply) {
         if reply.outcome != Outcome::Unknown {
             self.unanswered.remove(&(process, reply.id));
@@ -303,12 +309,12 @@ impl Checker {
         }
     }
 
-    /// Until when a process is to be patient, on its own clock.
+    /// When the wait of a process after a 429 response ends, on the clock of that process.
     pub fn patience_until(&self, process: usize) -> Option<Instant> {
         self.patience.get(&process).map(|(until, _)| *until)
     }
 
-    /// Something was written.
+    /// Checks a write that the API server has stored. `post` is the binding that caused it, if any.
     pub fn wrote(&mut self, write: &StoredWrite, post: Option<PostId>, history: &History) {
         self.note_repair(write);
         self.check_hold(write, history);
@@ -336,7 +342,8 @@ impl Checker {
         }
     }
 
-    /// What the audits of a process have found.
+    /// S9: reports a violation if an audit has found the cache of a process to differ from
+    /// the API server.
     pub fn audited(&mut self, process: usize, results: &AuditResults) {
         if let Some((key, field)) = &results.last {
             let text = format!("an audit of process {process} found {key} to differ in {field}");
@@ -363,7 +370,7 @@ impl Checker {
         }
     }
 
-    /// A pod is neither bound nor evicted on the basis of an old state.
+    /// S6: checks that a pod is neither bound nor evicted on an outdated view of the cluster.
     fn check_age(&mut self, sent: Wanted<'_>, key: &PodKey, action: &str) {
         let heard = self.mirrors.get(&sent.process).and_then(Mirror::heard);
         let age = heard.map_or(Duration::MAX, |heard| sent.now.since(heard));
@@ -373,12 +380,14 @@ impl Checker {
         }
     }
 
-    /// Only pods of ours are written, and only those bound that wait.
+    /// S5: checks that Quorate writes only to its own pods, and binds only pods that
+    /// wait for a node.
     fn check_scope(&mut self, process: usize, key: &PodKey, uid: &Str, bind: bool) {
         let pod = self.mirrors.get(&process).and_then(|mirror| mirror.pods.get(key));
         let wrong = match pod.filter(|pod| pod.metadata.uid == *uid) {
             None if bind => Some("is known to be gone"),
-            // An answer is acted on before the watch is read that shows the end.
+            // A process may act on an answer before it reads the watch event that shows
+            // the pod is gone.
             None => None,
             Some(pod) if &*pod.spec.scheduler_name != OURS => Some("is none of ours"),
             Some(pod) if bind && !holds(pod) => Some("has ended"),
@@ -392,7 +401,7 @@ impl Checker {
         }
     }
 
-    /// Checks a binding against what its process must know.
+    /// Checks a new binding against what its process must know, and records the binding.
     fn remember(&mut self, sent: Wanted<'_>, uid: Str, history: &History) {
         let Op::Bind { pod: key, resource_version, node, .. } = &sent.effect.op else {
             return;
@@ -432,8 +441,8 @@ impl Checker {
         self.wanted.insert((sent.process, sent.effect.id), post);
     }
 
-    /// Whether the process has sent this version of a nominated pod to another node. It cannot know
-    /// that somebody else binds the pod to the nominated one.
+    /// Whether the process has sent a binding of this version of a nominated pod to another node.
+    /// The process then cannot know that somebody else binds the pod to the nominated node.
     fn is_sent_elsewhere(&self, process: usize, placed: &PodOnNode<'_>) -> bool {
         let meta = &placed.pod.metadata;
         let latest = self.latest.get(&(process, meta.uid.clone()));
@@ -442,8 +451,9 @@ impl Checker {
         })
     }
 
-    /// Another binding of the pod to another node must not be able to land any more. One that has
-    /// not left another process must not leave it either, which is looked at when it does.
+    /// S1: checks that no binding of this pod to another node can still succeed. A binding
+    /// that another process has not sent yet is ignored here: it must never be sent, and
+    /// `leaves` checks that.
     fn check_promises(&mut self, process: usize, uid: &Str, node: &Str, history: &History) {
         let mut others = self.posts.iter().filter(|post| {
             (post.left || post.process == process)
@@ -461,9 +471,9 @@ impl Checker {
         }
     }
 
-    /// The pods that a process must count, but for the one that it sends: those shown on nodes, and
-    /// those that it has sent there itself. Pods that have a hold, or whose claims are being made
-    /// ready, may count.
+    /// The pods that a process must count on nodes, except the pod with the uid `but`: those that
+    /// it has seen on nodes, and those for which it has decided a binding. Pods that have a hold or
+    /// a nomination are included as doubtful, which means that the process may count them or not.
     fn placed<'a>(
         &'a self,
         process: usize,
@@ -501,8 +511,9 @@ impl Checker {
         shown.chain(sent).chain(expected).collect()
     }
 
-    /// A binding of ours was carried out. What was not known when it was sent explains too little
-    /// room, and nothing else does.
+    /// Checks the volumes and the room of a pod when a binding by Quorate is carried out.
+    /// The node may be overcommitted only by changes that the process could not know when it
+    /// sent the binding.
     fn check_commit(&mut self, at: usize, pod: &api::Pod, history: &History) {
         let Some(post) = self.posts.get(at) else { return };
         let Some(node) = history.nodes.get(&PodKey::new("", post.node.clone())) else {
@@ -548,7 +559,8 @@ impl Checker {
 }
 
 impl Post {
-    /// A copy is under way, and the pod is as it demands.
+    /// Whether the binding can still succeed: a copy is in flight, and the pod is still pending
+    /// with the uid and the version that the binding requires.
     fn may_land(&self, history: &History) -> bool {
         let pod = history.pods.get(&self.key).filter(|pod| pod.metadata.uid == self.uid);
         self.copies > 0
@@ -559,7 +571,7 @@ impl Post {
             })
     }
 
-    /// The pod takes room on the node, or may still come to.
+    /// Whether this binding has placed a pod that takes room on the node, or can still do so.
     fn counts(&self, history: &History) -> bool {
         let pod = history.pods.get(&self.key).filter(|pod| pod.metadata.uid == self.uid);
         let there = pod.is_some_and(|pod| pod.spec.node_name == self.node && holds(pod));

@@ -1,5 +1,5 @@
-//! The oracle's own reading of claims and volumes, from plain objects. It shares no code with the
-//! core and knows only what plans contain.
+//! The checker's own rules for claims and volumes, computed from plain API objects. They share no
+//! code with the scheduler, and cover only the features that the simulation generates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,7 +14,8 @@ use crate::model::{PodKey, Str};
 const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
 const STORAGE: &str = "storage";
 
-/// Storage as somebody knows it.
+/// A view of claims, volumes and storage capacities: either the real state, or what a
+/// process knows.
 #[derive(Clone, Copy)]
 pub struct Stores<'a> {
     pub claims: &'a BTreeMap<PodKey, Arc<api::PersistentVolumeClaim>>,
@@ -23,7 +24,7 @@ pub struct Stores<'a> {
 }
 
 impl History {
-    /// Storage as it is.
+    /// The real, current state of storage.
     pub fn stores(&self) -> Stores<'_> {
         let Self { claims, volumes, capacities, .. } = self;
         Stores { claims, volumes, capacities }
@@ -31,8 +32,8 @@ impl History {
 }
 
 impl Stores<'_> {
-    /// Why the pod must not be bound to the node: a claim that is missing, is going or is not
-    /// bound, or whose volume the node does not reach.
+    /// Why the pod must not be bound to the node: a claim is missing, terminating or not bound, or
+    /// the node does not reach its volume. Returns None if all claims are ready.
     pub fn unready(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
         names(pod).find_map(|key| match self.usable(&key) {
             Ok(claim) => self.unbound(claim, node),
@@ -40,8 +41,9 @@ impl Stores<'_> {
         })
     }
 
-    /// The same when the binding lands: that a claim has been deleted since, and maybe made anew,
-    /// nobody could know. `known` are those that were there.
+    /// Like `unready`, but for the moment when the binding arrives. Checks only the claims whose
+    /// uids are in `known`, because the process could not know that a claim has since been
+    /// deleted or recreated.
     pub fn unready_still(
         &self,
         pod: &api::Pod,
@@ -77,7 +79,8 @@ impl Stores<'_> {
         self.unreached(&claim.spec.volume_name, node)
     }
 
-    /// Why the pod's claims cannot be had on the node, when everything is at rest.
+    /// Why the pod's claims can never be used on the node, even after the controllers and drivers
+    /// have finished their work. Returns None if they can.
     pub fn hopeless(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
         names(pod).find_map(|key| {
             let claim = match self.usable(&key) {
@@ -97,8 +100,8 @@ impl Stores<'_> {
         })
     }
 
-    /// Whether the driver says that there is room for the claim's volume on the node. Nobody says
-    /// anything about other classes.
+    /// Whether the driver reports enough capacity for the claim's volume on the node. Always true
+    /// for classes other than `POOLED`, because their capacity is not reported.
     pub fn has_room(&self, claim: &api::PersistentVolumeClaim, node: &api::Node) -> bool {
         if claim.spec.storage_class_name.as_deref() != Some(POOLED) {
             return true;
@@ -111,8 +114,8 @@ impl Stores<'_> {
         })
     }
 
-    /// What a write has spoilt, and which object it is about: a volume has one claim, for good, and
-    /// holds what that asks for.
+    /// Checks a write against S10: a volume belongs to one claim for ever, and has at least the
+    /// requested size. Returns a description of the violation and the name of the object.
     pub fn broken_by(&self, write: &StoredWrite) -> Option<(String, Str)> {
         match (&write.old, &write.new) {
             (_, Some(StoredObject::Claim(claim))) if !claim.spec.volume_name.is_empty() => {
@@ -138,7 +141,7 @@ impl Stores<'_> {
         }
     }
 
-    /// Another claim that has the same volume.
+    /// Returns the name of another claim that is bound to the same volume.
     fn rival(&self, claim: &api::PersistentVolumeClaim) -> Option<&Str> {
         let mut others = self.claims.values().filter(|other| {
             other.metadata.uid != claim.metadata.uid
@@ -148,7 +151,7 @@ impl Stores<'_> {
         others.next().map(|other| &other.metadata.name)
     }
 
-    /// Whether the volume of a claim holds less than the claim asks for.
+    /// Whether the volume of a claim is smaller than the claim requests.
     fn is_too_small(&self, claim: &api::PersistentVolumeClaim) -> bool {
         let volume = self.volumes.get(&PodKey::new("", claim.spec.volume_name.clone()));
         let held = volume.map(|volume| milli(volume.spec.capacity.get(STORAGE)));
@@ -185,7 +188,8 @@ pub fn names(pod: &api::Pod) -> impl Iterator<Item = PodKey> {
     claims.map(|claim| PodKey::new(namespace.clone(), claim.claim_name.clone()))
 }
 
-/// Whether a node has a label that the volume asks for. Volumes of plans ask for one.
+/// Whether a node matches the node affinity of the volume. Simulated volumes require
+/// a single label.
 fn reaches(volume: &api::PersistentVolume, node: &api::Node) -> bool {
     let affinity = volume.spec.node_affinity.as_ref().and_then(|a| a.required.as_ref());
     let Some(affinity) = affinity else { return true };
@@ -203,7 +207,8 @@ mod tests {
     use crate::testing::storage::{ClaimBuilder, VolumeBuilder, claim, volume};
     use crate::testing::{node, pod};
 
-    /// Whether a pod with the claim `data` must not be bound to node `a`, and could not come there.
+    /// Returns two flags for a pod with the claim `data` and the node `a`: whether the pod must not
+    /// be bound there now, and whether it never can be.
     fn judged(claim: ClaimBuilder, disk: VolumeBuilder) -> (bool, bool) {
         let claim = claim.build();
         let disk = disk.build();

@@ -9,17 +9,18 @@ use crate::model::{Instant, later};
 /// The date at which each run starts.
 const START: Timestamp = Timestamp::constant(1_800_000_000, 0);
 
-/// Maps the time of the world to the time of a process, and back.
+/// Converts between the true time of the simulation (`world`) and the time on the clock of a
+/// process (`own`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SkewedClock {
-    /// Here both are known.
+    /// A reference point: at the true time `world`, the clock showed `own`.
     world: Instant,
     own: Instant,
-    /// How many of its own seconds pass in a thousand seconds of the world.
+    /// The rate of the clock: how many seconds it advances in a thousand true seconds.
     permille: u64,
 }
 
-/// A clock that is right.
+/// The rate of an accurate clock, in thousandths.
 pub const RIGHT: u64 = 1000;
 
 impl SkewedClock {
@@ -31,20 +32,20 @@ impl SkewedClock {
         self.own.plus(scaled(world.since(self.world), self.permille, RIGHT))
     }
 
-    /// The first instant of the world at which the clock shows `own` or later.
+    /// The first true time at which the clock shows `own` or later.
     pub fn when(&self, own: Instant) -> Instant {
         let after = scaled(own.since(self.own), RIGHT, self.permille);
         let at = self.world.plus(after);
         if self.read(at) < own { at.plus(Duration::from_nanos(2)) } else { at }
     }
 
-    /// From now on it runs so fast, and shows `jump` more.
+    /// Moves the clock forward by `jump`, and sets its rate to `permille` from the time `world` on.
     pub fn set(&mut self, world: Instant, permille: u64, jump: Duration) {
         *self = Self::new(world, self.read(world).plus(jump), permille);
     }
 }
 
-/// The date of an instant of the world.
+/// Converts a true time of the simulation to a calendar date and time.
 pub(super) fn date_of(world: Instant) -> Timestamp {
     later(START, world.since(Instant(0)))
 }

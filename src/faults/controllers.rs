@@ -1,5 +1,5 @@
-//! The controllers of a run with repair: StatefulSets, ReplicaSets, kube-scheduler, readiness
-//! probes and an autoscaler. Each acts a little later than the write that it sees.
+//! Simulates the controllers of a cluster with databases: StatefulSets, ReplicaSets,
+//! kube-scheduler, readiness probes and an autoscaler. Each reacts to a write after a short delay.
 
 use std::sync::Arc;
 
@@ -16,8 +16,8 @@ use crate::model::{PodKey, Str, Taint};
 use crate::sim::controllers::set_ready;
 
 /// How long a controller takes to react, in milliseconds: while there are faults, and afterwards.
-/// The second one is shorter than any grace period, so that the replacement of a displaced pod
-/// then does not take the room that has just been made, even if there is no hold.
+/// The second range is shorter than any grace period. So after the faults, the replacement of a
+/// displaced pod does not take the room that the eviction frees, even if there is no hold.
 const REACTION_MS: (u64, u64) = (10, 3_000);
 const HEALED_REACTION_MS: (u64, u64) = (10, 80);
 /// How long a pod takes to become ready, in milliseconds.
@@ -65,7 +65,7 @@ impl World<'_> {
         }
     }
 
-    /// Plans the reactions to a write.
+    /// Schedules the reactions of the controllers to a write.
     pub(super) fn workloads_see(&mut self, write: &StoredWrite) {
         let Some(workloads) = self.plan.workloads.clone() else { return };
         match (&write.old, &write.new) {
@@ -85,7 +85,7 @@ impl World<'_> {
         }
     }
 
-    /// The container of a member restarts.
+    /// Restarts the container of a ready member, which is then not ready for a while.
     pub(super) fn crash(&mut self, key: &PodKey) {
         if !self.healed && self.pod(key).is_some_and(is_ready) {
             self.tell(|| format!("{key} crashes"));
@@ -95,7 +95,7 @@ impl World<'_> {
         }
     }
 
-    /// A kubelet has admitted a pod. Its readiness probe fails at first.
+    /// Schedules the first success of a pod's readiness probe, after a random start-up time.
     pub(super) fn will_be_ready(&mut self, key: &PodKey) {
         let Some(pod) = self.pod(key) else { return };
         let uid = pod.metadata.uid.clone();
@@ -107,7 +107,7 @@ impl World<'_> {
         self.plan.workloads.as_ref().is_some_and(|all| all.database_of(pod).is_some())
     }
 
-    /// Plans an act between `least` and `most` milliseconds from now.
+    /// Schedules an action for a random time between `least` and `most` milliseconds from now.
     pub(super) fn control_later(&mut self, least: u64, most: u64, act: ControllerAct) {
         let at = self.now.plus(self.dice.workloads.millis(least, most));
         self.push(at, WorldEvent::Act(Act::Controller(act)));
@@ -233,7 +233,8 @@ impl World<'_> {
                 node: &other.status.nominated_node_name,
                 doubtful: false,
             }));
-            // It is the scheduler of `rival.rs`, and so knows of the bindings under way there.
+            // This is the same scheduler as in `rival.rs`, so it counts the bindings
+            // in flight there.
             let unbound = self.history.pods.values().filter(|own| own.spec.node_name.is_empty());
             scene.placed.extend(unbound.filter_map(|own| {
                 let node = self.rival.assumed.get(&own.metadata.uid)?;
@@ -294,7 +295,7 @@ impl World<'_> {
         self.push(back, WorldEvent::Act(Act::Restore(Box::new(api::Node::clone(&healthy)))));
     }
 
-    /// The kubelet of a node is back.
+    /// Starts the pods of a node whose kubelet is ready again.
     fn restart_pods(&mut self, node: &Str) {
         for pod in self.pods_on(node) {
             match &*pod.status.phase {

@@ -1,5 +1,5 @@
-//! Chance, all of it from the seed. Each source of chance has dice of its own, so that to leave out
-//! one fault does not change what the others do.
+//! Random numbers that depend only on the seed. Each purpose has its own generator, so that leaving
+//! out one fault does not change what the other faults do.
 
 use std::time::Duration;
 
@@ -19,12 +19,12 @@ impl Dice {
         self.0.next_u64()
     }
 
-    /// From `least` up to and including `most`.
+    /// Returns a random number from `least` up to and including `most`.
     pub fn range(&mut self, least: u64, most: u64) -> u64 {
         self.0.random_range(least..=most.max(least))
     }
 
-    /// True so many times in a thousand.
+    /// Returns true with a probability of `permille` in a thousand.
     pub fn permille(&mut self, permille: u64) -> bool {
         self.range(0, 999) < permille
     }
@@ -37,7 +37,7 @@ impl Dice {
         self.micros(least * 1000, most * 1000)
     }
 
-    /// One of them; none of nothing.
+    /// Returns a random element, or None if the slice is empty.
     pub fn pick<'a, T>(&mut self, from: &'a [T]) -> Option<&'a T> {
         let last = u64::try_from(from.len()).ok()?.checked_sub(1)?;
         from.get(usize::try_from(self.range(0, last)).ok()?)

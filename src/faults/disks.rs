@@ -1,5 +1,5 @@
-//! The storage of a plan: local disks that are there from the start, drivers that make volumes in
-//! zones, one of them with little room, and the claims of pods.
+//! Generates the storage of a run: local disks that exist from the start, two drivers that create
+//! zonal volumes, one of them with little capacity, and the claims of pods.
 
 use super::dice::Dice;
 use super::pods::{HOST, ZONE};
@@ -8,22 +8,23 @@ use crate::api::storage::{TopologySelectorRequirement, TopologySelectorTerm};
 use crate::api::volume::PersistentVolumeClaimSource;
 use crate::testing::storage::{capacity, claim, class, volume};
 
-/// The class of disks that are made by hand, each for one node.
+/// The StorageClass of statically provisioned disks, each of which belongs to one node.
 pub const LOCAL: &str = "local";
-/// The class of volumes that a driver makes, each for one zone.
+/// The StorageClass of volumes that a driver creates, each for one zone.
 pub const ZONAL: &str = "zonal";
-/// The class of volumes that a driver takes from the pool of a zone. It says how much is left.
+/// The StorageClass of volumes that a driver takes from the pool of a zone. The driver reports the
+/// free capacity of each pool.
 pub const POOLED: &str = "pooled";
-/// The class of volumes that all zones reach. Only runs with repair have it.
+/// The StorageClass of volumes that all zones reach. Only runs with databases have it.
 pub const NETWORK: &str = "network";
 const POOLS: &str = "pools.example.com";
-/// As many zones as any plan has.
+/// The highest number of zones in any run.
 const ZONES: u64 = 5;
 const SIZES: [&str; 2] = ["1Gi", "5Gi"];
-/// How much a pool holds, in gibibytes.
+/// The range of the capacity of a storage pool, in gibibytes.
 const POOL: (u64, u64) = (2, 20);
 
-/// The classes of every plan. Their claims wait for a pod.
+/// The StorageClasses that every run has. Their claims are bound only once a pod uses them.
 pub fn classes() -> Vec<api::StorageClass> {
     let values = (0..ZONES).map(|zone| format!("zone-{zone}").into()).collect();
     let zones = TopologySelectorRequirement { key: ZONE.into(), values };
@@ -35,7 +36,7 @@ pub fn classes() -> Vec<api::StorageClass> {
     made.into_iter().chain([by_hand]).collect()
 }
 
-/// The driver that says how much room it has.
+/// The CSIDriver of the pooled volumes, which reports its storage capacity.
 pub fn driver() -> api::CsiDriver {
     let mut driver = api::CsiDriver::default();
     driver.metadata.name = POOLS.into();
@@ -73,7 +74,7 @@ pub fn volumes(seed: u64, nodes: &[api::Node]) -> Vec<api::PersistentVolume> {
     disks
 }
 
-/// Gives a pod volumes, and returns their claims.
+/// Adds random volumes to some pods. Returns the claims of the added volumes.
 pub fn claims_of(seed: u64, pod: &mut api::Pod) -> Vec<api::PersistentVolumeClaim> {
     let name = pod.metadata.name.clone();
     let mut dice = Dice::new(seed, &format!("claims {name}"));

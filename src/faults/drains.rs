@@ -1,5 +1,6 @@
 //! S22: all members of a database are drained at once, and replicas of the eviction guard decide
-//! with their shared ledger. Each replica has an old picture. No pod is really evicted.
+//! with their shared ledger. One replica may have an outdated view of the cluster. No pod is
+//! really evicted.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,16 +14,16 @@ use crate::placement::{FailureDomains, Topology};
 use crate::safety::{EvictionRequest, Ledger, Limit, Outcome, Ruling};
 use crate::snapshot::{PodInfo, Snapshot};
 
-/// So many in a thousand disturbances of a member come with drains.
+/// Of a thousand crashes of a member or steps of its move, how many trigger a simulated drain.
 const DRAIN_PERMILLE: u64 = 200;
-/// By so many writes the picture of a replica is behind at most.
+/// The most writes by which the view of a replica of the eviction guard lags behind.
 const LAG_MAX: u64 = 30;
 /// After this time, the Lease of a dead node is overdue.
 const OVERDUE_AFTER: Duration = Duration::from_secs(13);
 const LIMIT: Limit = Limit::After(Duration::from_secs(60 * 60));
 
 impl World<'_> {
-    /// Sometimes drains the database of this member.
+    /// Sometimes simulates a drain of all members of this member's database, and checks S22.
     pub(super) fn maybe_drain(&mut self, member: &PodKey) {
         let Some(workloads) = self.plan.workloads.clone() else { return };
         let Some(database) = self.pod(member).and_then(|pod| workloads.database_of(pod)) else {

@@ -6,7 +6,7 @@ use super::world::World;
 use crate::lease::{LeaseAnswer, LeaseCall, LeaseRequest};
 
 impl World<'_> {
-    /// A candidate sends a call.
+    /// Sends a candidate's call about the lease to the API server, unless a fault loses the call.
     pub(super) fn stand(&mut self, who: Who, call: LeaseCall) {
         if self.strikes(Fault::LostRequest) {
             return self.inject(Fault::LostRequest, || format!("lease: {:?}", call.request));
@@ -15,7 +15,8 @@ impl World<'_> {
         self.push(at, WorldEvent::Stand(who, Box::new(call)));
     }
 
-    /// A call about the lease reaches the API server.
+    /// Carries out a call about the lease at the API server, and sends the answer. Faults can fail
+    /// the call or lose the answer.
     pub(super) fn stood(&mut self, who: Who, call: &LeaseCall) {
         let fails = self.strikes(Fault::Unavailable);
         let answer = if fails {
@@ -38,7 +39,7 @@ impl World<'_> {
         self.push(at, WorldEvent::Elect(who, call.number, Box::new(answer)));
     }
 
-    /// An answer about the lease reaches its candidate.
+    /// Delivers the answer to a call about the lease to the process that sent the call.
     pub(super) fn elected(&mut self, who: Who, number: u64, answer: LeaseAnswer) {
         let now = self.now;
         let Some(host) = self.host(who) else { return };

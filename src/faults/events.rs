@@ -1,4 +1,4 @@
-//! What is under way in a run: messages, calls and what others do.
+//! The events that wait in the queue of a run: messages, calls, and the actions of other actors.
 
 use std::time::Duration;
 
@@ -11,14 +11,15 @@ use crate::model::Instant;
 use crate::process::Ask;
 use crate::scheduler::{Effect, EffectId, Op, Reply};
 
-/// One life of one process.
+/// Identifies a process from its start to its end. A restart keeps the `seat` and increases the
+/// `incarnation`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Who {
     pub seat: usize,
     pub incarnation: u32,
 }
 
-/// A call on its way.
+/// A call from a process to the API server that is in flight.
 #[derive(Clone, Debug)]
 pub struct CallInFlight {
     pub who: Who,
@@ -26,22 +27,22 @@ pub struct CallInFlight {
     pub op: Op,
     pub post: Option<PostId>,
     pub admission: Admission,
-    /// What becomes of its answer.
+    /// Whether the call is carried out, and what happens to its answer.
     pub fate: CallFate,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CallFate {
     Answered,
-    /// Carried out, and nobody hears of it.
+    /// The call is carried out, but its answer is lost.
     Lost,
-    /// Carried out, and answered with an error.
+    /// The call is carried out, but is answered with an error.
     Hidden,
-    /// Answered with an error, and carried out after that.
+    /// The call is answered with an error, and is carried out afterwards.
     AnsweredEarly,
-    /// Carried out, and the answer cannot be read.
+    /// The call is carried out, but its answer cannot be read.
     Corrupt,
-    /// Not carried out.
+    /// The call is not carried out. The answer has this HTTP status and this `Retry-After`.
     Refused(u16, Option<Duration>),
 }
 
@@ -64,7 +65,8 @@ pub enum WorldEvent {
 }
 
 impl WorldEvent {
-    /// The seat whose process has to be awake for it.
+    /// The number of the process that handles this event. The event waits while that
+    /// process is paused.
     pub fn seat(&self) -> Option<usize> {
         match self {
             Self::Turn(seat) => Some(*seat),
@@ -78,7 +80,7 @@ impl WorldEvent {
     }
 }
 
-/// What a webhook says to a call.
+/// The verdict of an admission webhook on a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Admission {
     NotAsked,
@@ -93,13 +95,14 @@ pub struct Stream {
     pub kind: Kind,
     pub ticket: u64,
     pub replica: usize,
-    /// Everything up to here has been shown.
+    /// The revision up to which the watch has sent all events.
     pub position: u64,
-    /// A streaming list that waits for the watch cache to come so far, and no longer than until.
+    /// For a streaming list: the revision that the watch cache must reach first, and the time at
+    /// which the list stops waiting.
     pub waits_for: Option<(u64, Instant)>,
     pub ends_at: Instant,
-    /// Lines do not overtake each other.
+    /// When the last line arrives at the client. Later lines must not arrive before it.
     pub last_arrival: Instant,
-    /// Nothing is shown any more, and the connection stays.
+    /// Whether the watch sends nothing any more, although its connection stays open.
     pub silent: bool,
 }

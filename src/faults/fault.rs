@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::{Serialize, Serializer};
 
-/// Something that goes wrong.
+/// A kind of failure that the simulation can inject. `FAULTS` describes each one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Fault {
@@ -73,7 +73,7 @@ pub const FAULTS: [(Fault, &str, &str); 25] = [
     (Fault::Tenant, "tenant", "a tenant creates pods that cause trouble"),
 ];
 
-/// Some of the faults.
+/// A set of faults, with one bit for each.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FaultSet(u32);
 
@@ -81,7 +81,7 @@ pub struct FaultSet(u32);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Injected([u64; FAULTS.len()]);
 
-/// A name that no fault has.
+/// The error for a name that matches no fault.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?}: expected all, none, F1 to F25, or one of {names}", names = names())]
 pub struct UnknownFault(String);

@@ -1,5 +1,6 @@
-//! What makes a move harmful although all members look ready: databases that lack a proof, nodes
-//! that are dead, and nodes on which nothing starts.
+//! Simulates hazards that make a move harmful although all members look ready: databases whose
+//! readiness does not prove that they work, dead nodes that still look ready, and nodes on which no
+//! member starts.
 
 use std::time::Duration;
 
@@ -17,12 +18,12 @@ const REVISION: &str = "controller-revision-hash";
 const OLD_REVISION: &str = "old";
 const NEW_REVISION: &str = "new";
 
-/// How long a dead node looks ready, and how long after that it is back at the latest.
+/// How long a dead node still looks ready, and the longest time from then until it is back.
 const UNNOTICED_FOR: Duration = Duration::from_secs(45);
 const NOTICED_FOR_MAX: Duration = Duration::from_secs(90);
 
 impl TestedDatabase {
-    /// Gives some databases a hazard.
+    /// Gives this database a random hazard, with a probability of one in four.
     pub(super) fn draw_hazard(&mut self, dice: &mut Dice) {
         use Hazard::{NoProbe, SlowStart, StagedTemplate, UnlabelledPrimary};
 
@@ -42,7 +43,7 @@ impl TestedDatabase {
         }
     }
 
-    /// Shows the hazard in the StatefulSet.
+    /// Sets the fields of the StatefulSet that reveal the hazard of this database.
     pub(super) fn describe_hazard(&self, set: &mut api::StatefulSet) {
         match self.hazard {
             Some(Hazard::SlowStart) => set.spec.min_ready_seconds = Some(60),
@@ -56,7 +57,8 @@ impl TestedDatabase {
         }
     }
 
-    /// A member that exists from the start.
+    /// Gives a member that exists from the start the old revision, if the template was changed but
+    /// not rolled out.
     pub(super) fn age(&self, member: &mut api::Pod) {
         if self.hazard == Some(Hazard::StagedTemplate) {
             set_revision(member, OLD_REVISION);
@@ -74,7 +76,7 @@ impl TestedDatabase {
 }
 
 impl World<'_> {
-    /// When a node has lost power, if it has none now.
+    /// Returns when a node lost power, or None if the node is running now.
     pub(super) fn dead_since(&self, node: &Str) -> Option<Instant> {
         let key = PodKey::new("", node.clone());
         let looks_down = self.history.nodes.get(&key).is_some_and(|node| !is_node_ready(node));
@@ -92,7 +94,8 @@ impl World<'_> {
         Ok(lease_version(self.dead_since(node).unwrap_or(self.now)))
     }
 
-    /// S16: a member is about to be evicted. No node of its move was dead when that was stored.
+    /// S16: before a member is evicted, checks that neither the target nor the node of any member
+    /// was already dead when the Move entered the phase `Evicting`.
     pub(super) fn check_nodes_alive(&mut self, key: &PodKey) {
         let Some(pod) = self.pod(key) else { return };
         let Some((stored, target)) = self.evicting.get(&pod.metadata.uid) else { return };

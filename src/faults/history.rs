@@ -1,4 +1,4 @@
-//! What really happened: every write in its order, as etcd has it.
+//! The true state of the cluster: every write in its order, as etcd stores it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ pub const CHANGING: [Kind; 5] = [
     Kind::CsiStorageCapacity,
 ];
 
-/// In a run with repair, these kinds are late in place of those above.
+/// The kinds whose events a fault can delay in a run with repair. Other runs use `CHANGING`.
 pub const CHANGING_IN_REPAIR: [Kind; 5] =
     [Kind::Pod, Kind::Node, Kind::PersistentVolumeClaim, Kind::PodDisruptionBudget, Kind::Move];
 
@@ -35,12 +35,12 @@ pub enum StoredObject {
     Move(Arc<api::Move>),
 }
 
-/// Who wrote.
+/// The author of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Writer {
-    /// One of our processes, by its number.
+    /// A process of Quorate, identified by its number.
     Quorate(usize),
-    /// Anybody else.
+    /// Any writer other than Quorate.
     Other,
 }
 
@@ -55,7 +55,7 @@ pub struct StoredWrite {
     pub new: Option<StoredObject>,
 }
 
-/// All writes, and what they add up to.
+/// The log of all writes, and the current objects that result from them.
 #[derive(Debug, Default)]
 pub struct History {
     log: Vec<StoredWrite>,
@@ -105,7 +105,7 @@ impl StoredObject {
         }
     }
 
-    /// The object as the scheduler learns of it.
+    /// Converts the object to the change event that the scheduler receives.
     pub fn change(&self) -> ObjectChange {
         match self {
             Self::Pod(pod) => Change::upsert(api::Pod::clone(pod)).into(),
@@ -136,7 +136,7 @@ impl StoredObject {
         self.meta().key()
     }
 
-    /// The version as a number.
+    /// The object's resourceVersion as a number.
     #[cfg(test)]
     pub fn revision(&self) -> u64 {
         self.meta().resource_version.parse().unwrap_or(0)
@@ -161,7 +161,7 @@ impl StoredObject {
         self
     }
 
-    /// Whether lists and watches with the daemon's field selectors show it.
+    /// Whether the object appears in lists and watches with the daemon's field selectors.
     pub fn is_shown(&self) -> bool {
         match self {
             Self::Pod(pod) => &*pod.status.phase != "Succeeded",
@@ -193,7 +193,7 @@ impl History {
         &self.log[from..]
     }
 
-    /// Writes an object under its name.
+    /// Creates or replaces an object, and returns the logged write.
     pub fn put(&mut self, by: Writer, object: StoredObject) -> &StoredWrite {
         let revision = self.revision() + 1;
         let object = object.at_revision(revision);
@@ -249,7 +249,7 @@ impl History {
         Some(self.log(StoredWrite { revision, by, kind, key, old, new: None }))
     }
 
-    /// The shown objects of a kind as they were at a revision, by name.
+    /// The objects of a kind that a list would have returned at a revision, sorted by name.
     pub fn shown_at(&self, kind: Kind, revision: u64) -> Vec<StoredObject> {
         let objects: Vec<StoredObject> = if revision >= self.revision() {
             match kind {

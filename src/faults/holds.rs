@@ -1,4 +1,4 @@
-//! Holds at the API server, and the wait for their end.
+//! Injects faults into the calls about holds, and checks that all holds end after the faults.
 
 use std::time::Duration;
 
@@ -12,14 +12,16 @@ use crate::framework::ProfileError;
 use crate::scheduler::{Op, RepairOp};
 use crate::sim::rules::new_pod;
 
-/// So many clusters in a thousand refuse all holds until the faults end.
+/// Of a thousand clusters, how many refuse all holds until the faults end.
 const REFUSING_PERMILLE: u64 = 200;
-/// So many in a thousand nominations before a new volume are the last call of their process.
+/// Of a thousand nominations that precede a new volume, how many are followed by the end of
+/// their process.
 const LAST_NOMINATION_PERMILLE: u64 = 30;
-/// How long a hold may stay after the last change of a member: its place is kept for 15 minutes.
+/// How long a hold may remain after the last change of a member. Quorate keeps a member's room
+/// for 15 minutes.
 const ENDED_WITHIN: Duration = Duration::from_secs(16 * 60);
 const NEXT_LOOK: Duration = Duration::from_secs(20);
-/// What the condition of a pod says if Quorate has stopped preempting for it.
+/// The text in a pod's condition that shows that Quorate has stopped preempting for the pod.
 pub(super) const STOPPED: &str = "preemption: stopped";
 /// How long a pod may wait after its preemption has stopped: the pause, and then its next attempt.
 pub(super) const PREEMPTS_AGAIN_WITHIN: Duration = Duration::from_secs(37 * 60);
@@ -30,7 +32,8 @@ impl World<'_> {
         !self.healed && Dice::new(self.plan.seed, "holds").permille(REFUSING_PERMILLE)
     }
 
-    /// Notes whose hold is refused, and returns the code of the answer.
+    /// Records the member whose hold the API server refuses, and returns the HTTP status
+    /// of the refusal.
     pub(super) fn refuse_hold(&mut self, op: &RepairOp) -> u16 {
         let hold = new_pod(op).and_then(Result::ok);
         if let Some(room) = hold.as_ref().and_then(HeldRoom::of) {
@@ -40,8 +43,8 @@ impl World<'_> {
         DENIED
     }
 
-    /// How the process ends, if this call lies between a hold and the write to a claim: it
-    /// nominates the hold, or the member.
+    /// Sometimes decides to end the process between a hold and the write to a claim, and returns
+    /// how it ends. This applies to calls that nominate a hold for a volume, or a pod with claims.
     pub(super) fn end_before_claim(&mut self, op: &Op) -> Option<ProcessEnd> {
         let Op::Nominate { pod, node, .. } = op else { return None };
         let pod = self.pod(pod).filter(|_| !node.is_empty())?;
@@ -52,7 +55,7 @@ impl World<'_> {
         self.maybe_end(LAST_NOMINATION_PERMILLE)
     }
 
-    /// Runs until no hold and no wait is left. L9 is broken if a hold stays.
+    /// Runs until no hold is left and no pod has a reason to wait. Reports L9 if a hold stays.
     pub(super) fn let_holds_end(&mut self) -> Result<(), ProfileError> {
         let mut changes = self.checker.repair.changes;
         let mut deadline = self.now.plus(ENDED_WITHIN);

@@ -1,5 +1,6 @@
-//! Where a process runs: its feeds, its candidate for the lease and its reports, on one clock. In
-//! the daemon tokio connects them. A process starts from nothing and leaves nothing behind.
+//! Runs one simulated process with its watch feeds, its leader election and its reports, on one
+//! clock. In the daemon, tokio connects these parts. A process starts with no state, and none
+//! survives its end.
 
 use std::time::Duration;
 
@@ -18,7 +19,8 @@ use crate::process::{
 use crate::scheduler::{Effect, EffectId, Op, Outcome, Reply, Scheduler};
 use crate::watch::Failure;
 
-/// How often the cache is compared with a list: often enough to meet every fault.
+/// How often the cache is compared with a list. Audits are frequent enough to overlap with every
+/// kind of fault.
 const AUDIT_EVERY: Duration = Duration::from_secs(50);
 
 pub struct ProcessHost {
@@ -29,38 +31,38 @@ pub struct ProcessHost {
     /// When the process was asked to stop, on its own clock.
     pub stops_since: Option<Instant>,
     feeds: Vec<Feed>,
-    /// None where nobody else may write.
+    /// The leader election. None if the run has only one process.
     election: Option<Election>,
-    /// The process has ended, and only its candidate is left to release the lease.
+    /// Whether the process has stopped, and only its election still runs to release the lease.
     resigns: bool,
     reports: Reports,
-    /// Conditions that wait for a writer.
+    /// The writes of pod conditions that are queued and not sent yet.
     conditions: FxHashMap<EffectId, Effect>,
-    /// The namespaces in which conditions are being written.
+    /// The namespace of each write of a condition that is in flight.
     writing: FxHashMap<EffectId, Str>,
-    /// The calls that somebody waits for. Each is answered once.
+    /// The calls whose answer the process still awaits. Only the first answer to each is delivered.
     awaited: FxHashSet<EffectId>,
     dice: Dice,
-    /// For kinds that the API servers of the model do not have. They answer at once and without
-    /// faults, so that such a kind does not change what happens with a seed.
+    /// Random numbers for the feeds of kinds that the simulated API servers lack. These feeds get
+    /// an immediate answer without faults, so that such a kind does not change the run of a seed.
     spare_dice: Dice,
     /// Whether the API servers have the kind Move.
     pub has_moves: bool,
 }
 
-/// What a turn leads to.
+/// The output of one turn, in which a process reads its input and decides.
 #[derive(Debug, Default)]
 pub struct Turn {
-    /// The calls that leave.
+    /// The calls that the process wants to send.
     pub effects: Vec<Effect>,
     pub asks: Vec<(Kind, Ask)>,
     /// The kinds whose changes the process has taken in.
     pub delivered: Vec<Kind>,
-    /// Calls about the lease.
+    /// The calls about the lease that the process sends.
     pub stands: Vec<lease::LeaseCall>,
-    /// Nothing is left of the process, for this reason.
+    /// Why the process has exited in this turn. None if it still runs.
     pub ended: Option<&'static str>,
-    /// When to turn again at the latest, on the clock of the process.
+    /// The latest time for the next turn, on the clock of the process.
     pub wake: Instant,
 }
 
@@ -95,20 +97,21 @@ impl ProcessHost {
         }
     }
 
-    /// Something came for a feed. Returns whether it was awaited.
+    /// Passes a message of a list or a watch to the feed of its kind. Returns whether the
+    /// feed expected it.
     pub fn hear(&mut self, now: Instant, kind: Kind, number: u64, message: &Message) -> bool {
         let random = self.dice.number();
         let feed = self.feeds.get_mut(kind as usize);
         feed.is_some_and(|feed| feed.hear(now, number, message.read(), random))
     }
 
-    /// A call leaves, and its answer is awaited.
+    /// Records that a call was sent, so that its answer is awaited.
     pub fn sent(&mut self, id: EffectId) {
         self.awaited.insert(id);
     }
 
-    /// The answer to a call came, or nobody waits for it any longer. Returns whether it is the
-    /// first one.
+    /// Passes the answer to a call, or its timeout, to the process. Returns false and does nothing
+    /// if the call was already answered.
     pub fn answer(&mut self, now: Instant, reply: Reply) -> bool {
         let is_first = self.awaited.remove(&reply.id) || reply.outcome == Outcome::NotSent;
         if is_first {
@@ -121,13 +124,13 @@ impl ProcessHost {
         is_first
     }
 
-    /// SIGTERM.
+    /// Asks the process to stop, as SIGTERM does.
     pub fn stop(&mut self, now: Instant) {
         self.stops_since.get_or_insert(now);
         self.process.stop(now);
     }
 
-    /// The answer to a call about the lease came.
+    /// Passes the answer to a call about the lease to the election.
     pub fn elected(&mut self, now: Instant, number: u64, answer: lease::LeaseAnswer) {
         let random = self.dice.number();
         if let Some(election) = &mut self.election {
@@ -135,7 +138,8 @@ impl ProcessHost {
         }
     }
 
-    /// Hands the process what has come, lets it decide, and lets the feeds ask.
+    /// Runs one turn: passes new events to the process, lets it decide, and collects the
+    /// requests of the feeds.
     pub fn turn(&mut self, now: Instant) -> Turn {
         let mut turn = Turn::default();
         let elect_again = self.elect(now, &mut turn);
@@ -178,8 +182,8 @@ impl ProcessHost {
         turn
     }
 
-    /// The process has stopped. Where nothing of it can change the cluster any more, the lease is
-    /// released before all ends.
+    /// Handles a process that has stopped. If none of its calls can still change the cluster
+    /// (`settled`), it releases the lease before it exits.
     fn end(&mut self, settled: bool, now: Instant, turn: &mut Turn) {
         match &mut self.election {
             Some(election) if settled => {
@@ -215,7 +219,7 @@ impl ProcessHost {
         }
     }
 
-    /// Does what the election wants. Returns when to ask again.
+    /// Carries out the due steps of the leader election. Returns when to call again.
     fn elect(&mut self, now: Instant, turn: &mut Turn) -> Instant {
         let Some(election) = &mut self.election else { return Instant(u64::MAX) };
         loop {

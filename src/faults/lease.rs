@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::lease::{Draft, ElectionSettings, Lease, LeaseAnswer, LeaseRequest, Record};
 use crate::model::{Instant, Str};
 
-/// The times that the daemon has by default.
+/// The daemon's default timings for the leader election.
 const LEASE_DURATION: Duration = Duration::from_secs(15);
 pub const RENEW_DEADLINE: Duration = Duration::from_secs(10);
 const RETRY_PERIOD: Duration = Duration::from_secs(2);
@@ -17,7 +17,7 @@ pub struct LeaseObject {
     record: Option<Record>,
 }
 
-/// Who stands for election.
+/// The election settings of a process, with an identity that is unique for each restart.
 pub fn candidacy(seat: usize, incarnation: u32) -> ElectionSettings {
     ElectionSettings {
         identity: format!("process-{seat}.{incarnation}").into(),
@@ -28,14 +28,15 @@ pub fn candidacy(seat: usize, incarnation: u32) -> ElectionSettings {
 }
 
 impl LeaseObject {
-    /// Carries out a call.
+    /// Carries out a get, a create or an update of the lease, as the API server does.
     pub fn call(&mut self, request: &LeaseRequest, now: Instant) -> LeaseAnswer {
         match request {
             LeaseRequest::Get => self.found().unwrap_or(LeaseAnswer::Missing),
             LeaseRequest::Create(_) if self.record.is_some() => LeaseAnswer::Conflict,
             LeaseRequest::Create(draft) => self.write(draft, now),
             LeaseRequest::Update { resource_version, draft } => {
-                // A lease that is gone is made by its update, whatever version that names.
+                // An update of a missing lease creates the lease, whatever version
+                // the update names.
                 let gone = self.record.is_none();
                 if gone || **resource_version == *self.version.to_string() {
                     self.write(draft, now)

@@ -1,7 +1,7 @@
-//! Counts which disturbance has met which phase of a pending pod.
+//! Counts how often each disturbance has hit a pending pod in each scheduling phase.
 //!
 //! Watches lag, so a pod can be in its next phase before the leader learns of a disturbance. The
-//! phase that counts is the one in which the leader learns of it.
+//! disturbance is counted for the phase in which the leader learns of it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ use crate::scheduler::{Effect, EffectId, Op, Outcome, RepairOp, Reply, Scheduler
 use crate::sim::rules::key_of;
 use crate::snapshot::PodInfo;
 
-/// Without a fault, a call takes milliseconds.
+/// A call that takes at least this long counts as slow. Without a fault, a call takes milliseconds.
 const SLOW_FROM: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -41,16 +41,16 @@ pub(crate) enum Disturbance {
     CallUnanswered,
 }
 
-/// How often each pair has occurred.
+/// How often each disturbance has hit a pod in each phase.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct Meetings(pub BTreeMap<Disturbance, BTreeMap<PhaseName, u64>>);
 
-/// A pending pod after the last turn of its leader.
+/// The state of a pending pod after the last turn of the leader.
 #[derive(Clone, Debug)]
 pub(super) struct Sighting {
     pub pod: Arc<PodInfo>,
     pub phase: PhaseName,
-    /// The node that is chosen, nominated or held for it. Empty for none.
+    /// The node that is chosen, nominated or held for the pod. Empty if there is none.
     pub node: Str,
     /// The disturbances that the leader knew of already.
     known: Vec<Disturbance>,
@@ -59,7 +59,7 @@ pub(super) struct Sighting {
 #[derive(Default)]
 pub(super) struct Observer {
     pub meetings: Meetings,
-    /// By the seat of the leader.
+    /// The pending pods that each leader had after its last turn, by the number of its process.
     pub pending: BTreeMap<usize, BTreeMap<PodKey, Sighting>>,
     /// The pod of each open call, when the call was sent, and how long it may take.
     calls: FxHashMap<(Who, EffectId), (Arc<PodInfo>, Instant, Duration)>,
@@ -78,7 +78,8 @@ impl Meetings {
 }
 
 impl Observer {
-    /// Counts what a leader has learnt in this turn. Returns the pods that are in a new phase.
+    /// Counts the disturbances that a leader has learnt of in this turn. Returns the pods whose
+    /// phase or node has changed.
     pub(super) fn after_turn(
         &mut self,
         seat: usize,

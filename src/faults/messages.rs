@@ -1,4 +1,5 @@
-//! What the API servers of the model send to feeds, and how it reads: in the daemon this is JSON.
+//! The messages that the simulated API servers send for lists and watches, and their conversion for
+//! the feeds. The daemon reads the same messages from JSON.
 
 use super::history::StoredObject;
 use super::replica::Line;
@@ -6,7 +7,7 @@ use crate::model::{PodKey, Str};
 use crate::process::Heard;
 use crate::watch::{Failure, Page, StreamEvent};
 
-/// What comes back of a list or a watch.
+/// A part of the response to a list or a watch.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Message {
     Refused(Failure),
@@ -20,12 +21,12 @@ pub enum Message {
 pub struct ListedPage {
     pub objects: Vec<StoredObject>,
     pub revision: u64,
-    /// Empty on the last page.
+    /// The continue token for the next page. Empty on the last page.
     pub token: Str,
 }
 
 impl Message {
-    /// What a feed hears.
+    /// Converts the message to the input of a feed.
     pub fn read(&self) -> Heard {
         match self {
             Self::Refused(failure) => Heard::Failed(failure.clone()),

@@ -1,4 +1,5 @@
-//! What a process must know by now: the oracle's own reading of the lists and watches it was sent.
+//! The checker's own record of what a process must know, built from the lists and watches that the
+//! process has received.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use crate::model::{Instant, PodKey, Str};
 use crate::process::Ask;
 use crate::watch::Request;
 
-/// What one process knows.
+/// The objects that one process must know from its lists, watches and answers.
 #[derive(Debug, Default)]
 pub struct Mirror {
     pub pods: BTreeMap<PodKey, Arc<api::Pod>>,
@@ -22,30 +23,31 @@ pub struct Mirror {
     pub volumes: BTreeMap<PodKey, Arc<api::PersistentVolume>>,
     pub capacities: BTreeMap<PodKey, Arc<api::CsiStorageCapacity>>,
     feeds: [MirroredFeed; Kind::WATCHED.len()],
-    /// Pods that answers to calls carried and the scheduler has yet to read.
+    /// Pods from the answers to calls, which the scheduler has not read yet.
     answers: Vec<Arc<api::Pod>>,
-    /// Pods, by uid, that such an answer showed to have ended: what a watch shows of them then is
-    /// older.
+    /// The uids of the pods that an answer has shown to be finished or replaced. Later watch events
+    /// about these pods are outdated, and are ignored.
     ended: BTreeSet<Str>,
 }
 
 #[derive(Debug, Default)]
 struct MirroredFeed {
-    /// What was heard since the scheduler was told last; none for what is gone.
+    /// The changes that the feed has received but not yet passed to the scheduler. None
+    /// means a deletion.
     fresh: BTreeMap<PodKey, Option<StoredObject>>,
-    /// What the list that is being read has shown so far.
+    /// The keys that the current list has returned so far. None if no list is in progress.
     shown: Option<BTreeSet<PodKey>>,
-    /// The request whose answers are read; none once the connection is closed.
+    /// The number of the request whose responses are accepted. None once the connection is closed.
     open: Option<u64>,
     lists: u64,
-    /// The scheduler was told of a whole list.
+    /// Whether the scheduler has received a complete list.
     told_list: bool,
-    /// When anything that proves the picture current was heard.
+    /// When the feed last received a message that proves its data to be current.
     heard: Option<Instant>,
 }
 
 impl Mirror {
-    /// A feed sends a request; what came before is not read any more.
+    /// Records a new request of a feed. Responses to its earlier requests are ignored from now on.
     pub fn asks(&mut self, kind: Kind, ask: &Ask) {
         let feed = self.feed(kind);
         feed.open = Some(ask.number);
@@ -58,13 +60,13 @@ impl Mirror {
         }
     }
 
-    /// Storage as it is known.
+    /// The state of storage as the process knows it.
     pub fn stores(&self) -> Stores<'_> {
         let Self { claims, volumes, capacities, .. } = self;
         Stores { claims, volumes, capacities }
     }
 
-    /// A feed reads something.
+    /// Records a message that a feed has received, unless it belongs to an earlier request.
     pub fn hears(&mut self, now: Instant, kind: Kind, number: u64, heard: &Message) {
         if self.feed(kind).open != Some(number) {
             return;
@@ -82,13 +84,14 @@ impl Mirror {
         }
     }
 
-    /// An answer to a call carries a pod.
+    /// Queues a pod from the answer to a call, until `read_answers` applies it.
     pub fn answered(&mut self, pod: &api::Pod) {
         self.answers.push(Arc::new(pod.clone()));
     }
 
-    /// The scheduler reads all answers. They may tell more of a known pod than the watch has. Of
-    /// one that is not known nobody can say whether it is yet to be shown or gone already.
+    /// Applies the pods from all queued answers, which can be newer than the watch. An unknown
+    /// pod is ignored, because the watch may either not have shown it yet, or have shown its
+    /// deletion already.
     pub fn read_answers(&mut self) {
         for pod in std::mem::take(&mut self.answers) {
             let key = StoredObject::Pod(pod.clone()).key();
@@ -99,7 +102,7 @@ impl Mirror {
             if !self.pods.get(&key).is_some_and(|known| is_newer(&pod, known)) {
                 continue;
             }
-            // One that has ended is as good as gone.
+            // A finished pod is treated as deleted.
             if pod.is_terminal() {
                 self.ended.insert(pod.metadata.uid.clone());
                 self.pods.remove(&key);
@@ -109,7 +112,7 @@ impl Mirror {
         }
     }
 
-    /// The scheduler is told all that was heard of a kind.
+    /// Applies all received changes of a kind, when the feed passes them to the scheduler.
     pub fn told(&mut self, kind: Kind) {
         let feed = self.feed(kind);
         feed.told_list = feed.lists > 0;
@@ -140,7 +143,8 @@ impl Mirror {
         feeds.all(|(kind, feed)| feed.told_list || kind.is_gated())
     }
 
-    /// When the older of the pictures of pods and nodes was last known to be current.
+    /// When the views of pods and of nodes were last known to be current: the earlier of
+    /// the two times.
     pub fn heard(&self) -> Option<Instant> {
         [Kind::Pod, Kind::Node].map(|kind| self.feeds[kind as usize].heard).into_iter().min()?
     }
@@ -168,7 +172,7 @@ impl Mirror {
         }
     }
 
-    /// What the list did not show is gone.
+    /// Completes a list. Known objects that the list did not return are marked as deleted.
     fn end_list(&mut self, now: Instant, kind: Kind) {
         let known: Vec<PodKey> = match kind {
             Kind::Pod => self.pods.keys().cloned().collect(),
@@ -192,12 +196,12 @@ impl Mirror {
     }
 }
 
-/// Whether the first is a later state of the same pod.
+/// Whether `pod` is a later version of the same pod as `than`.
 fn is_newer(pod: &api::Pod, than: &api::Pod) -> bool {
     pod.metadata.uid == than.metadata.uid && version(pod) > version(than)
 }
 
-/// Whether the first came under the name of the other when that one was gone.
+/// Whether `pod` has replaced `of` under the same name: it has another uid and a later version.
 fn is_heir(pod: &api::Pod, of: &api::Pod) -> bool {
     pod.metadata.uid != of.metadata.uid && version(pod) > version(of)
 }

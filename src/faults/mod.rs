@@ -1,7 +1,8 @@
-//! Simulation with faults: the scheduler as the daemon runs it, a model of the API server
-//! that fails in every way we know, and a checker that looks at every step.
+//! Simulation with faults: the scheduler as the daemon runs it, a model of the API server that
+//! fails in every way we know, and a checker that looks at every step.
 //!
-//! A run is a seed. First faults strike, then they end, then everything has to come right.
+//! A seed determines a whole run. First faults occur, then they end, and then the scheduler has to
+//! recover completely.
 
 mod act;
 mod actors;

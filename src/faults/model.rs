@@ -1,5 +1,5 @@
-//! The model of the API server as one client sees it that has no bad luck. The tests hold it
-//! beside a real one; the simulation makes it lag, forget and fail.
+//! The model of the API server for a single client, without faults. Tests compare it with a real
+//! API server. The simulation adds lag, lost history and failures to the same model.
 
 use std::sync::Arc;
 
@@ -13,17 +13,17 @@ use crate::model::{Instant, PodKey};
 use crate::scheduler::Op;
 use crate::sim::rules::{Ruling, key_of, rule};
 
-/// Pods and a lease.
+/// A simulated API server that stores pods and one lease.
 #[derive(Debug, Default)]
 pub struct ApiModel {
     history: History,
     lease: LeaseObject,
 }
 
-/// An answer that refuses: the HTTP status and the reason of the Status object.
+/// An error response: the HTTP status and the reason of the Status object.
 pub type Refused = (u16, &'static str);
 
-/// What a watch shows.
+/// An event of a watch on pods.
 #[derive(Clone, Debug, PartialEq)]
 pub enum WatchedChange {
     Upsert(Arc<api::Pod>),
@@ -40,7 +40,7 @@ impl ApiModel {
         self.history.revision()
     }
 
-    /// Somebody makes a pod.
+    /// Creates a pod. Fails with 409 if the name is taken.
     pub fn create(&mut self, pod: api::Pod) -> Result<(), Refused> {
         if self.history.pods.contains_key(&api::Object::key(&pod)) {
             return Err((409, "AlreadyExists"));
@@ -49,7 +49,7 @@ impl ApiModel {
         Ok(())
     }
 
-    /// Somebody changes a pod, if that changes anything.
+    /// Applies `change` to a pod. Writes a new version only if the pod differs afterwards.
     pub fn change(
         &mut self,
         key: &PodKey,
@@ -64,8 +64,8 @@ impl ApiModel {
         Ok(())
     }
 
-    /// Somebody deletes a pod: one that may run gets time to end, others are gone at once. The
-    /// deletion is written down first, also where it takes no time.
+    /// Deletes a pod. A pod that may be running gets a grace period unless `at_once` is set. Other
+    /// pods are removed immediately. In both cases, the deletion timestamp is written first.
     pub fn delete(&mut self, key: &PodKey, at_once: bool) -> Result<(), Refused> {
         let mut pod = self.pod(key).ok_or(NOT_FOUND)?.clone();
         let going = pod.metadata.deletion_timestamp.is_some();
@@ -98,13 +98,14 @@ impl ApiModel {
         Ok(())
     }
 
-    /// A consistent list, with the daemon's field selector, by name.
+    /// Returns a consistent list of pods, with the daemon's field selector, sorted by name.
     pub fn list(&self) -> Vec<Arc<api::Pod>> {
         let shown = self.history.shown_at(Kind::Pod, self.revision());
         shown.into_iter().filter_map(pod_of).collect()
     }
 
-    /// What a watch from a version shows, with the daemon's field selector.
+    /// Returns the events of a watch that starts at the version `from`, with the daemon's
+    /// field selector.
     pub fn watch(&self, from: u64) -> Vec<WatchedChange> {
         let replica = ServerReplica { applied: self.revision(), ..ServerReplica::default() };
         let lines = replica.lines(&self.history, Kind::Pod, from);
@@ -116,7 +117,7 @@ impl ApiModel {
         shown.collect()
     }
 
-    /// Carries out a call of a candidate.
+    /// Carries out a call about the lease.
     pub fn lease(&mut self, request: &lease::LeaseRequest) -> lease::LeaseAnswer {
         self.lease.call(request, Instant(0))
     }

@@ -1,4 +1,4 @@
-//! Calls on their way to the API server and back, and what strikes them there.
+//! Carries calls to the API server and their answers back, and injects faults on the way.
 
 use std::time::Duration;
 
@@ -17,24 +17,26 @@ use crate::process::{failure_of, may_leave};
 use crate::scheduler::{CALL_DEADLINE, Effect, Op, Outcome, RepairOp, Reply};
 use crate::sim::rules::{Ruling, key_of};
 
-/// A call outlives its process by no more than this: the connection is closed with the process, and
-/// what has reached the API server is carried out within the time of a call.
+/// How long after the end of its process a call can still be carried out. The connection
+/// closes with the process, and the API server finishes a call that it has received within the
+/// call's deadline.
 const ORPHAN_MAX: Duration = CALL_DEADLINE;
-/// How late a call arrives at least if it is late, in milliseconds.
+/// The shortest delay of a call that a fault makes late, in milliseconds.
 const LATE_MS_MIN: u64 = 1_000;
-/// How late an eviction arrives at most, in milliseconds. It has to be fenced, so the simulation
-/// lets it outlive its process and the lease.
+/// The longest delay of a late eviction, in milliseconds. Quorate has to fence evictions, so the
+/// simulation lets one arrive after its process and its lease have ended.
 const EVICTION_LATE_MS_MAX: u64 = 60_000;
-/// How much later a copy of a call arrives at most, or a call is carried out after its answer, in
-/// milliseconds.
+/// The longest delay of a duplicate call, or of a call that is carried out after its answer,
+/// in milliseconds.
 const AGAIN_MS_MAX: u64 = 10_000;
-/// So many processes in a thousand lose the connection of a call when they are asked to stop.
+/// Of a thousand processes that are asked to stop during a call, how many lose that
+/// call's connection.
 const CONNECTION_LOST_PERMILLE: u64 = 500;
-/// What the API server asks for with 429; none where it says nothing that can be read.
+/// The possible values of `Retry-After` in a 429 response. None means a missing or invalid header.
 const PATIENCE_SECONDS: [Option<u64>; 6] = [None, Some(0), Some(1), Some(3), None, Some(3600)];
 
 impl World<'_> {
-    /// An effect leaves its process, unless it is too late for that.
+    /// Sends a call of a process, unless the deadline for sending it has passed.
     pub(super) fn send(&mut self, who: Who, effect: Effect) {
         let now = self.now;
         let Some(host) = self.host(who) else { return };
@@ -78,7 +80,8 @@ impl World<'_> {
         }
     }
 
-    /// The call is on its way, and something may strike it.
+    /// Schedules the arrival of a call at the API server. A fault may lose, delay, duplicate or
+    /// fail the call.
     fn travel(&mut self, mut call: CallInFlight) {
         let mut at = self.arrival();
         if self.strikes_call(Fault::LostRequest, &call.op) {
@@ -107,7 +110,8 @@ impl World<'_> {
         self.push(at, WorldEvent::Arrive(Box::new(call)));
     }
 
-    /// How much later than its first copy, or than its answer, a call is carried out at most.
+    /// The longest delay of a duplicate after the original call, or of a call that is carried out
+    /// after its answer, in milliseconds.
     fn copy_ms_max(&self) -> u64 {
         (self.plan.late_ms_max() / 2).min(AGAIN_MS_MAX)
     }
@@ -132,7 +136,7 @@ impl World<'_> {
             let dice = self.fault_dice(fault);
             let code = dice.pick(codes).copied().unwrap_or(500);
             let fate = match code {
-                // The API server does not stop a request that has taken too long.
+                // The API server keeps working on a request after it has answered with a timeout.
                 504 if dice.permille(500) => CallFate::AnsweredEarly,
                 500 | 504 if dice.permille(500) => CallFate::Hidden,
                 _ => CallFate::Refused(code, None),
@@ -147,7 +151,7 @@ impl World<'_> {
         CallFate::Answered
     }
 
-    /// A call arrives at the API server.
+    /// Handles a call that arrives at the API server.
     pub(super) fn arrive(&mut self, call: CallInFlight) {
         let seat = &self.seats[call.who.seat];
         let orphan = seat.host.as_ref().is_none_or(|p| p.incarnation != call.who.incarnation);
@@ -176,7 +180,7 @@ impl World<'_> {
         }
     }
 
-    /// A call about a pod is carried out.
+    /// Carries out a call about a pod, and answers it.
     fn arrive_at_pod(&mut self, call: &CallInFlight, key: PodKey) {
         if self.is_kept_by_webhook(call, &key) {
             return;
@@ -191,7 +195,7 @@ impl World<'_> {
         let outcome = match ruling {
             Ruling::Refused(code) => {
                 if code == TOO_LARGE || self.binds_in_deleted_namespace(&call.op) {
-                    // Each copy gets the same answer.
+                    // The API server will refuse every duplicate of this call too.
                     self.checker.denied(call.post);
                 }
                 Outcome::Refused { code, retry_after: None }
@@ -239,7 +243,7 @@ impl World<'_> {
         }
     }
 
-    /// The answer says nothing of what was carried out.
+    /// Answers a call with the status 500, which hides whether the call was carried out.
     pub(super) fn hide(&mut self, call: &CallInFlight) {
         self.reply(call, failure_of(500, None), None);
     }
@@ -261,7 +265,7 @@ impl World<'_> {
         self.push(at, WorldEvent::Answer(call.who, reply, bind));
     }
 
-    /// An answer reaches the process, or the process has waited long enough for it.
+    /// Delivers an answer or a timeout to the process that sent the call.
     pub(super) fn answer(&mut self, who: Who, reply: Reply, bind: bool) {
         let now = self.now;
         let Some(host) = self.host(who) else { return };
@@ -283,7 +287,7 @@ impl World<'_> {
         self.turn_by(who.seat, now);
     }
 
-    /// Somebody does something to the pod of a call just before it arrives.
+    /// Sometimes changes, deletes or binds a pending pod just before a call about that pod arrives.
     fn interfere(&mut self, key: &PodKey) {
         if self.pod(key).is_none_or(|pod| !pod.spec.node_name.is_empty()) {
             return;
@@ -306,7 +310,8 @@ impl World<'_> {
         }
     }
 
-    /// Somebody binds the pod that needs the room, just before the first call about a victim.
+    /// Sometimes lets somebody else bind the preempting pod, just before the first call about its
+    /// victim arrives.
     fn bind_preemptor(&mut self, victim: &PodKey) {
         let node = self.pod(victim).map(|pod| pod.spec.node_name.clone());
         let Some(node) = node.filter(|node| !node.is_empty()) else { return };
@@ -323,7 +328,8 @@ impl World<'_> {
         }
     }
 
-    /// How the process ends, if its end begins with this call.
+    /// Counts this call towards the planned end of the process. Returns how the process ends if the
+    /// end is due now.
     fn end_due(&mut self, seat: usize) -> Option<ProcessEnd> {
         let ends_after = &mut self.seats.get_mut(seat)?.ends_after;
         let (left, end) = ends_after.as_mut()?;
@@ -332,8 +338,9 @@ impl World<'_> {
         ends_after.take_if(|(left, _)| *left == 0).map(|_| end)
     }
 
-    /// Whether the process loses its connection when it is asked to stop: a node that shuts down
-    /// also stops the proxy or the API server on it. What has arrived there is still carried out.
+    /// Whether the process loses its connection when it is asked to stop: a node that shuts
+    /// down also stops the proxy or the API server on it. A call that has already arrived is
+    /// still carried out.
     fn loses_connection(&mut self) -> bool {
         self.fault_dice(Fault::Crash).permille(CONNECTION_LOST_PERMILLE)
     }

@@ -1,4 +1,4 @@
-//! What comes of a run.
+//! The result of a run.
 
 use std::collections::BTreeMap;
 
@@ -9,22 +9,23 @@ use super::fault::{FaultSet, Injected};
 use super::meetings::Meetings;
 use crate::framework::ProfileError;
 
-/// What came of a run.
+/// The result of running one seed.
 #[derive(Clone, Debug)]
 pub struct RunOutcome {
-    /// The faults that this seed takes.
+    /// The faults that are enabled for this seed.
     pub faults: FaultSet,
     pub injected: Injected,
     pub repair: RepairCounts,
     pub extender: BTreeMap<&'static str, u64>,
     pub(super) meetings: Meetings,
     pub broken: Option<Broken>,
-    /// Of everything that was written and decided.
+    /// A hash of all writes and decisions, which shows whether two runs were identical.
     pub hash: String,
     pub trace: Vec<String>,
 }
 
-/// What Quorate has done in runs with repair. It shows that the runs have reached moves.
+/// Counts what Quorate has done in runs with repair. The counts show whether the runs have
+/// exercised moves at all.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RepairCounts {
@@ -62,7 +63,7 @@ impl RepairCounts {
 }
 
 impl RunOutcome {
-    /// Runs something more, unless a promise is broken already.
+    /// Runs `next` and merges both outcomes, unless this outcome has already broken a promise.
     pub fn then(
         self,
         next: impl FnOnce() -> Result<Self, ProfileError>,

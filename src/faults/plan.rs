@@ -1,5 +1,5 @@
-//! What happens in one run: the cluster, who comes and goes, and which faults strike. All of it
-//! follows from the seed.
+//! The plan of one run: the cluster, the pods that are created and deleted, and the faults. The
+//! seed determines all of it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,28 +17,29 @@ use crate::api::{self, Object as _};
 use crate::model::{Instant, PodKey};
 use crate::testing::storage::class;
 
-/// How long faults strike.
+/// How long the first phase of a run lasts, in which faults occur.
 pub const FAULTS_LAST: Duration = Duration::from_secs(240);
-/// Pods come within this time.
+/// Each group of pods starts to arrive within this time from the start of the run.
 const ARRIVALS_LAST: Duration = Duration::from_secs(150);
-/// So many pods in a thousand lose their claims, and so many disks go.
+/// Of a thousand pods with claims, how many lose their claims. The same share of disks is deleted.
 const DROPPED_PERMILLE: u64 = 120;
-/// Without repair, one of so many seeds has the cluster with databases.
+/// Without repair, one of this many seeds has the cluster with databases.
 const DATABASES_EVERY: u64 = 3;
 
-/// A run.
+/// Everything that is decided before a run starts: its cluster, its faults and its
+/// scheduled actions.
 #[derive(Clone, Debug)]
 pub struct RunPlan {
     pub seed: u64,
     pub faults: FaultSet,
-    /// How many messages in a thousand each fault of messages strikes.
+    /// Of a thousand messages, how many are hit by each fault that affects messages.
     pub permille: u64,
     pub replicas: usize,
-    /// How many processes there are. Several of them elect a leader.
+    /// How many processes of Quorate run. If there are several, they elect a leader.
     pub seats: usize,
-    /// How many writes an API server remembers.
+    /// How many writes the watch cache of an API server keeps.
     pub remembered: u64,
-    /// The API servers know streaming lists.
+    /// Whether the API servers support streaming lists.
     pub streaming: bool,
     /// How many objects a page of a list has at most.
     pub page: usize,
@@ -49,11 +50,11 @@ pub struct RunPlan {
     pub pods: Vec<api::Pod>,
     /// Local disks that are there from the start.
     pub disks: Vec<api::PersistentVolume>,
-    /// How much room a driver has from the start.
+    /// The initial capacities of the storage pools.
     pub pools: Vec<api::CsiStorageCapacity>,
     /// The claims of pods, by the names of the pods.
     pub claims: BTreeMap<String, Vec<api::PersistentVolumeClaim>>,
-    /// What the API server asks about the bindings of a tenant's pods.
+    /// The admission webhook for the bindings of the tenant's pods.
     pub webhook: Option<Webhook>,
     /// Databases and stateless pods.
     pub workloads: Option<Arc<Workloads>>,
@@ -63,20 +64,20 @@ pub struct RunPlan {
     pub acts: Vec<(Instant, Act)>,
 }
 
-/// What of a seed's plan is carried out.
+/// Options that select which parts of a seed's plan are carried out.
 #[derive(Clone, Debug, Default)]
 pub struct Scope {
     pub faults: FaultSet,
-    /// Pods, by name, that do not come.
+    /// The names of the pods that are left out of the run.
     pub without: BTreeSet<String>,
     /// Whether the cluster has databases, and Quorate repairs them.
     pub repair: bool,
-    /// Whether Quorate runs with `--hold-namespace=`.
+    /// Whether Quorate runs with an empty `--hold-namespace=`, which turns holds off.
     pub without_holds: bool,
 }
 
 impl RunPlan {
-    /// The plan of a seed. Of the faults in scope each seed takes some.
+    /// Generates the plan of a seed. The seed selects a subset of the faults in `scope`.
     pub fn new(seed: u64, scope: &Scope) -> Self {
         let mut dice = Dice::new(seed, "plan");
         let faults = choose(seed, scope.faults);
@@ -129,7 +130,7 @@ impl RunPlan {
         self.workloads.as_deref().filter(|_| self.has_repair)
     }
 
-    /// Adds a tenant who makes trouble.
+    /// Adds the webhook and the actions of a tenant who causes trouble.
     pub fn let_in_tenant(&mut self, trouble: TenantBehavior, scope: &Scope) {
         self.webhook = trouble.webhook;
         self.acts.extend(trouble.acts.into_iter().filter(|(_, act)| comes(act, scope)));
@@ -140,19 +141,21 @@ impl RunPlan {
         disks::classes().into_iter().chain(self.workloads.is_some().then(network)).collect()
     }
 
-    /// Between which rates clocks run, in a thousandth of the right one. An election bears clocks
-    /// of which none is faster than another by half, less what a call takes.
+    /// The lowest and the highest rate of a clock, in thousandths of the true rate. With an
+    /// election, the range is narrow: a lease is safe only if no clock is 50 % faster than another,
+    /// less a margin for the duration of a call.
     pub fn clock_rates(&self) -> (u64, u64) {
         if self.seats > 1 { (920, 1080) } else { (500, 2000) }
     }
 
-    /// How late a call may arrive at most, in milliseconds. A lease bears as much as there is time
-    /// between the last moment in which its holder may write and the first in which another may.
+    /// The longest delay of a late call, in milliseconds. With an election, a call must arrive
+    /// in the gap between the last moment at which the old leader may write and the first at
+    /// which a new one may.
     pub fn late_ms_max(&self) -> u64 {
         if self.seats > 1 { 1_500 } else { 60_000 }
     }
 
-    /// The names of all pods that come.
+    /// The names of the pods that exist from the start or that the plan creates later.
     pub fn names(&self) -> BTreeSet<String> {
         let later = self.acts.iter().filter_map(|(_, act)| match act {
             Act::Create(pod) => Some(&**pod),
@@ -198,7 +201,7 @@ impl RunPlan {
         self.place_some();
     }
 
-    /// What becomes of a pod that comes at `at`.
+    /// Plans what later happens to a pod that is created at `at`, for example its deletion.
     fn follow(&mut self, pod: &api::Pod, at: Instant, dice: &mut Dice, ends: bool) {
         let key = pod.key();
         let soon = |dice: &mut Dice| at.plus(dice.millis(500, 60_000));
@@ -221,7 +224,7 @@ impl RunPlan {
         }
     }
 
-    /// Some pods of others stand on their nodes before anything begins.
+    /// Adds pods of another scheduler that already run on nodes at the start.
     fn place_some(&mut self) {
         let mut dice = Dice::new(self.seed, "placed");
         for (number, node) in self.nodes.iter().enumerate() {
@@ -272,7 +275,8 @@ impl RunPlan {
         self.workloads = Some(Arc::new(workloads));
     }
 
-    /// Some claims are deleted under their pods, be they waiting or running, and some disks.
+    /// Plans the deletion of some disks, and of the claims of some pods, whether
+    /// pending or running.
     fn drop_storage(&mut self) {
         let mut dice = Dice::new(self.seed, "dropped");
         let claims = self.claims.keys().map(|pod| Act::DropClaims(PodKey::new("default", &**pod)));
@@ -296,7 +300,7 @@ impl RunPlan {
         }
     }
 
-    /// Faults that strike at a time, not with a message.
+    /// Plans the faults that occur at a certain time, as opposed to those that hit a message.
     fn strike(&mut self) {
         let timed = [
             (Fault::WatchDrop, 8),
@@ -323,13 +327,14 @@ impl RunPlan {
     }
 }
 
-/// Whether an act is carried out: pods that are left out do not come.
+/// Whether an action is part of the run. Only the creation of a pod that `scope` leaves out is not.
 pub fn comes(act: &Act, scope: &Scope) -> bool {
     !matches!(act, Act::Create(pod) if scope.without.contains(&*pod.metadata.name))
 }
 
-/// One seed in eight has all faults; the others have each with one chance in three, so that faults
-/// do not hide each other. Few faults in scope all strike.
+/// Selects the faults of a seed. One seed in eight has all faults in `scope`. The others have each
+/// with one chance in three, so that faults do not hide each other. If `scope` has at most three
+/// faults, all are selected.
 fn choose(seed: u64, scope: FaultSet) -> FaultSet {
     const FEW: usize = 3;
     let everything = Dice::new(seed, "everything").permille(125);

@@ -1,4 +1,5 @@
-//! The nodes and pods of a plan: database groups that keep apart, single pods, and those of others.
+//! Generates the nodes and pods of a run: groups of database pods that must be spread, single pods,
+//! and pods of another scheduler.
 
 use super::dice::Dice;
 use crate::api;
@@ -6,7 +7,7 @@ use crate::config::SCHEDULER_NAME;
 use crate::model::PodKey;
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
-/// The schedulerName of our pods, and of those of the other scheduler.
+/// The schedulerName of Quorate's pods. `FOREIGN` is that of the other scheduler's pods.
 pub const OURS: &str = SCHEDULER_NAME;
 pub const FOREIGN: &str = "default-scheduler";
 
@@ -22,7 +23,7 @@ const NODES: (u64, u64) = (3, 50);
 const PODS: (u64, u64) = (20, 200);
 const MEMBERS: (u64, u64) = (3, 9);
 
-/// Pods that belong together.
+/// A group of pods that are generated together, for example the members of one database.
 #[derive(Clone, Debug)]
 pub struct RelatedPods {
     pub name: String,
@@ -30,7 +31,7 @@ pub struct RelatedPods {
     pub pods: Vec<api::Pod>,
 }
 
-/// What a pod asks for.
+/// The resource requests of a pod.
 #[derive(Clone, Copy, Debug)]
 struct Size {
     milli_cpu: u64,
@@ -41,19 +42,20 @@ pub fn is_hold(key: &PodKey) -> bool {
     key.namespace == HOLD_NAMESPACE && key.name.starts_with("hold-")
 }
 
-/// Also an anchor.
+/// Whether the key names a placeholder or an anchor.
 pub fn is_placeholder(key: &PodKey) -> bool {
     [HOLD_NAMESPACE, PLACEHOLDER_NAMESPACE].contains(&&*key.namespace) && !is_hold(key)
 }
 
-/// Small clusters are more frequent: there pods get in each other's way.
+/// Generates random nodes. Small clusters are more frequent, because pods compete more in them.
 pub fn nodes(dice: &mut Dice) -> Vec<api::Node> {
     let count = skewed(dice, NODES);
     let zones = dice.range(1, 5);
     (0..count).map(|number| new_node(number, zones, dice).build()).collect()
 }
 
-/// The pods that come, up to so many that some find no room.
+/// Generates random groups of pods. They may request more than the nodes offer, so that
+/// some find no room.
 pub fn pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<RelatedPods> {
     let amounts = nodes.iter().filter_map(|node| node.status.allocatable.get("cpu"));
     let offered: i64 = amounts.map(|amount| amount.milli_value()).sum();
@@ -74,20 +76,20 @@ pub fn pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<RelatedPods> {
     all
 }
 
-/// A pod of another scheduler that stands on a node from the start.
+/// Generates a pod of another scheduler that runs on the node from the start.
 pub fn placed(number: usize, node: &api::Node, dice: &mut Dice) -> api::Pod {
     let size = Size { milli_cpu: dice.range(1, 8) * 100, mebibytes: dice.range(1, 4) * 256 };
     let pod = new_pod(&format!("placed-{number}"), size).scheduler_name(FOREIGN);
     pod.on(&node.metadata.name).phase("Running").build()
 }
 
-/// A pod of another scheduler that asks for little else than so much CPU.
+/// Builds a pod of another scheduler that requests `milli_cpu` and almost no memory.
 pub fn greedy(number: u64, milli_cpu: u64, priority: i32) -> api::Pod {
     let pod = new_pod(&format!("greedy-{number}"), Size { milli_cpu, mebibytes: 1 });
     pod.scheduler_name(FOREIGN).priority(priority).build()
 }
 
-/// The next state of a node to which something happens, or none if it is deleted.
+/// Returns the node after a random change, or None if the node is to be deleted.
 pub fn flapped(node: &api::Node, dice: &mut Dice) -> Option<api::Node> {
     let mut node = node.clone();
     match dice.range(0, 5) {
@@ -126,7 +128,8 @@ fn new_node(number: u64, zones: u64, dice: &mut Dice) -> NodeBuilder {
     node
 }
 
-/// Members that keep apart from each other. With what they ask for altogether.
+/// Generates the members of a database, with random rules that spread them. Also returns their
+/// total CPU request.
 fn database(number: usize, dice: &mut Dice) -> (u64, RelatedPods) {
     let name = format!("db-{number}");
     let count = dice.range(MEMBERS.0, MEMBERS.1);
@@ -171,7 +174,7 @@ fn single(number: usize, dice: &mut Dice) -> (u64, RelatedPods) {
         pod = pod.host_port("", "TCP", port);
     }
     if dice.permille(200) {
-        // Away from the members of some database.
+        // The pod must not share a node with the members of a random database.
         let other = format!("db-{}", dice.range(0, 8));
         pod = pod.anti_affinity(HOST, &[("app", &other)]);
     }
@@ -227,7 +230,7 @@ fn relabelled(mut node: api::Node, key: &str, value: &str) -> api::Node {
     node
 }
 
-/// Between the two, the smaller the more often.
+/// Returns a random number from `least` to `most`. Smaller numbers are more likely.
 fn skewed(dice: &mut Dice, (least, most): (u64, u64)) -> u64 {
     let part = dice.range(0, 1000);
     least + (most - least) * part * part / 1_000_000

@@ -1,4 +1,4 @@
-//! The end of a run: faults are over, and everything has to come right.
+//! The end of a run: after the faults, checks that the scheduler recovers and then stays quiet.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,36 +21,38 @@ use crate::model::{Instant, PodKey};
 use crate::scheduler::CALL_DEADLINE;
 use crate::snapshot::ResourceId;
 
-/// Every call of before is answered or given up by then.
+/// Within this time after the faults end, every earlier call is answered or has timed out.
 const ANSWERED_WITHIN: Duration = CALL_DEADLINE.saturating_add(Duration::from_secs(1));
-/// After so long every pod that fits somewhere is bound, unless the API server has asked for
-/// patience.
+/// Within this time, every pod that fits somewhere must be bound. The wait that a 429 response
+/// asks for is added.
 const LIVE_WITHIN: Duration = Duration::from_secs(60);
-/// How long after a volume the next one may be created. If the driver says nothing new about its
-/// room, the first one counts as unknown to it for two minutes.
+/// How long after one volume the next one may be created. If the driver publishes no new capacity,
+/// Quorate assumes for two minutes that the published capacity does not include the first volume.
 pub(super) const NEXT_VOLUME_WITHIN: Duration = Duration::from_secs(150);
 /// How long after a webhook has refused an eviction the scheduler tries to evict the pod again.
 pub(super) const EVICTED_AGAIN_WITHIN: Duration = Duration::from_secs(360);
-/// For so long, one reason for pods to wait may follow another.
+/// The longest total time for which new reasons to wait may excuse pending pods.
 const EXCUSED_MAX: Duration = Duration::from_secs(6 * 3600);
-/// Within this time every pod that fits nowhere is tried once more, and may be told a new reason.
+/// Within this time, every pod that fits nowhere is tried once more, and its condition may
+/// get a new reason.
 const SETTLE: Duration = Duration::from_secs(310);
-/// A write is shown to everybody within this time: watch caches lag by less.
+/// Every watch shows a write within this time, because watch caches lag by less.
 const SHOWN_WITHIN: Duration = Duration::from_secs(5);
-/// So often a check waits for writes to be shown, at most.
+/// The most times that a check waits for the watches to show the latest writes.
 const WAITS_MAX: u32 = 12;
-/// How often a check waits for the end of an attempt at most, and how long each time.
+/// The most times that a check waits for a scheduling attempt to end, and the length of each wait.
 const LOOKS_MAX: u32 = 3_000;
 const NEXT_LOOK: Duration = Duration::from_millis(5);
-/// A process that is asked to stop has ended by then.
+/// A process that is asked to stop must end within this time.
 const STOPPED_WITHIN: Duration = Duration::from_secs(10);
-/// How often a process may turn in a second in which nothing happens.
+/// The most turns per second that an idle process may take.
 const TURNS_PER_SECOND_MAX: u64 = 10;
-/// How long nothing more may be written or listed then.
+/// The length of the last phase, in which Quorate must not write or list anything.
 const QUIET: Duration = Duration::from_secs(600);
 
 impl World<'_> {
-    /// Faults, their end, and what must hold after it.
+    /// Runs the whole simulation: injects faults, ends them, and checks that the
+    /// scheduler recovers.
     pub fn run(&mut self) -> Result<(), ProfileError> {
         self.run_until(self.now.plus(super::plan::FAULTS_LAST))?;
         if self.checker.broken.is_some() {
@@ -60,7 +62,7 @@ impl World<'_> {
         self.run_until(self.now.plus(ANSWERED_WITHIN))?;
         let drivers = if self.plan.claims.is_empty() { Duration::ZERO } else { NEXT_VOLUME_WITHIN };
         self.run_until(self.now.plus(self.patience()).plus(LIVE_WITHIN).plus(drivers))?;
-        // A run that has broken a promise does not go on.
+        // Wait while pods have a reason to stay pending, but stop once a promise is broken.
         let deadline = self.now.plus(EXCUSED_MAX);
         while self.checker.broken.is_none() && self.now < self.may_wait_until {
             self.run_until(self.may_wait_until)?;
@@ -78,7 +80,8 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Repair may try again after a long pause. The cluster then was not quiet, and settles again.
+    /// Waits for repair to end and for the cluster to settle. Repair may try again after a long
+    /// pause, so both steps are repeated until repair has changed nothing in between.
     fn settle_with_repair(&mut self) -> Result<(), ProfileError> {
         while self.checker.broken.is_none() {
             self.let_repairs_end()?;
@@ -91,7 +94,8 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Everything has come right, and each pending pod is tried once more.
+    /// Checks that the scheduler has recovered, and then runs until each pending pod was
+    /// tried once more.
     fn settle(&mut self) -> Result<(), ProfileError> {
         let changes = self.checker.repair.changes;
         self.let_holds_end()?;
@@ -103,8 +107,9 @@ impl World<'_> {
         self.check_end();
         self.part_waiting_pods()?;
         let waiting = self.history.pods.values().filter(|pod| pod.spec.node_name.is_empty());
-        // Hopeless pods get no new reason. All pods lose the node that was set aside for them: it
-        // may have been away when they were tried last.
+        // Each pending pod may get one write for a new reason, unless it can never be bound. Each
+        // nominated pod may get one more, which clears the nomination: the node may have been
+        // missing at the pod's last attempt.
         let writes = waiting.map(|pod| {
             u64::from(!is_hopeless(pod)) + u64::from(!pod.status.nominated_node_name.is_empty())
         });
@@ -112,12 +117,12 @@ impl World<'_> {
         self.stay_quiet(SETTLE, writes)
     }
 
-    /// From now on, pods may wait for so long although they fit.
+    /// Allows pods to stay pending for `time` from now, even if they fit on a node.
     pub(super) fn let_pods_wait(&mut self, time: Duration) {
         self.may_wait_until = self.may_wait_until.max(self.now.plus(time));
     }
 
-    /// For how long a process still has to leave the API server alone.
+    /// The longest time that any process must still wait because of a 429 response.
     fn patience(&self) -> Duration {
         let seats = self.seats.iter().enumerate();
         let left = seats.filter_map(|(seat, place)| {
@@ -127,7 +132,8 @@ impl World<'_> {
         left.max().unwrap_or_default()
     }
 
-    /// L4: nothing is listed, and no more is written than `writes`. L6: no process is busy.
+    /// Runs for `time`, and checks that Quorate lists nothing and makes at most `writes` writes
+    /// (L4), and that no process is busy (L6).
     fn stay_quiet(&mut self, time: Duration, writes: u64) -> Result<(), ProfileError> {
         let turns = self.turns;
         let revision = self.history.revision();
@@ -157,15 +163,16 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Whether a write counts for L4. A pod that cannot grow is tried for ever, and each attempt
-    /// may need a hold.
+    /// Whether a write counts for L4. The holds of a pod of the maximum size do not count: Quorate
+    /// tries that pod for ever, and each attempt may need a hold.
     fn disturbs_quiet(&self, write: &StoredWrite) -> bool {
         let room = write.new.as_ref().and_then(StoredObject::pod).and_then(HeldRoom::of);
         let member = room.and_then(|room| self.pod(&room.member));
         write.by != Writer::Other && !member.is_some_and(is_full)
     }
 
-    /// A pod that is told its reason at this very moment is no difference.
+    /// Runs until the watches have shown all writes. Otherwise, a pod whose condition was just
+    /// written would look like a difference between the cache and the API server.
     fn let_writes_be_shown(&mut self) -> Result<(), ProfileError> {
         for _ in 0..WAITS_MAX {
             let written = self.history.revision();
@@ -177,8 +184,8 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Pods that cannot grow are tried again and again, for ever. The cache is looked at between
-    /// two attempts.
+    /// Runs until no scheduling attempt is in progress, so that the cache can be checked. This is
+    /// needed because Quorate tries pods of the maximum size for ever.
     fn let_attempts_end(&mut self) -> Result<(), ProfileError> {
         for _ in 0..LOOKS_MAX {
             let mut seats = self.seats.iter().filter_map(|seat| seat.host.as_ref());
@@ -194,8 +201,9 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Each attempt to bind a pod that cannot grow takes room for a moment, which others that wait
-    /// for room are told. Where there are any it has to go before the cluster can be quiet.
+    /// Deletes the pending pods of the maximum size if other pods wait for room. Each attempt to
+    /// bind such a pod takes room for a moment, which changes the conditions of the other pods. So
+    /// the cluster would never become quiet.
     fn part_waiting_pods(&mut self) -> Result<(), ProfileError> {
         let waiting = self.history.pods.iter().filter(|(_, pod)| pod.spec.node_name.is_empty());
         let (full, others): (Vec<_>, Vec<_>) = waiting.partition(|(_, pod)| is_full(pod));
@@ -234,8 +242,8 @@ impl World<'_> {
     }
 }
 
-/// L1: no pod that waits fits anywhere, nor would it without pods of lower priority. Members of
-/// databases may be protected, so nobody has a right to their room.
+/// L1: checks that no pending pod fits on any node, even without the pods of lower priority.
+/// Members of databases may be protected from preemption, so their room always counts as taken.
 fn check_liveness(
     checker: &mut Checker,
     host: &ProcessHost,
@@ -278,7 +286,7 @@ fn check_liveness(
     }
 }
 
-/// L5: a process that is asked to stop does so soon.
+/// L5: checks that a process ends soon after it is asked to stop.
 fn check_stop(checker: &mut Checker, host: &ProcessHost, now: Instant) {
     let since = host.stops_since.map(|at| host.clock.read(now).since(at));
     if let Some(since) = since.filter(|since| *since > STOPPED_WITHIN) {
@@ -287,7 +295,8 @@ fn check_stop(checker: &mut Checker, host: &ProcessHost, now: Instant) {
     }
 }
 
-/// L2: what waits at the API server waits in the queue, and no call is forgotten.
+/// L2: checks that the queue has as many pods as are pending in the API server, and that no call
+/// is still open.
 fn check_queue(checker: &mut Checker, host: &ProcessHost, waiting: &[&api::Pod]) {
     let lengths = host.process.scheduler().queue_lengths();
     let queued = lengths.active + lengths.backoff + lengths.unschedulable + lengths.gated;
@@ -304,8 +313,8 @@ fn check_queue(checker: &mut Checker, host: &ProcessHost, waiting: &[&api::Pod])
     }
 }
 
-/// L3: the cache has what the API server has, and the sums are right. `others` are the pods of
-/// others that wait.
+/// L3: checks that the cache has the same pods and nodes as the API server, and the right sums of
+/// requests. `others` is the number of pending pods of other schedulers.
 fn check_cache(
     checker: &mut Checker,
     host: &ProcessHost,
@@ -342,7 +351,8 @@ fn check_cache(
     check_nodes(checker, host, scene);
 }
 
-/// L3: storage, too, and nothing that is gone.
+/// L3: checks that the cache has the same claims, volumes and capacities as the API server, and
+/// no deleted ones.
 fn check_stores(checker: &mut Checker, host: &ProcessHost, stores: Stores<'_>) {
     let cached = &host.process.scheduler().cache().snapshot.volumes;
     let known = [

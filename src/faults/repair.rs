@@ -1,5 +1,5 @@
-//! The calls of repair at the API server, the bad luck that is aimed at moves, and the wait for
-//! their end.
+//! Carries out the calls of repair at the API server, aims faults at moves, and waits for
+//! the moves to end.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,18 +21,21 @@ use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairOp, RepairSetting
 use crate::sim::moves::rule_on_move;
 use crate::sim::rules::new_pod;
 
-/// A run has few evictions, so faults strike so many in a thousand of them.
+/// Of a thousand evictions, how many each fault hits. The rate is high, because a run has
+/// few evictions.
 const EVICTION_FAULT_PERMILLE: u64 = 250;
-/// So many in a thousand other calls of repair are the last one of their process.
+/// Of a thousand calls of repair, how many are followed by the end of their process. Evictions have
+/// their own rate, and reads and renewals never trigger this.
 const LAST_CALL_PERMILLE: u64 = 50;
-/// So many in a thousand steps of a move meet a crash of a member, and so many a preemption.
+/// Of a thousand steps of a move, how many are followed by a crash of another member, and how many
+/// by a preemption.
 const CRASH_PERMILLE: u64 = 120;
 const PREEMPTION_PERMILLE: u64 = 80;
-/// How long after the step this happens, in milliseconds.
+/// How long after the step of a move the crash or the preemption occurs, in milliseconds.
 const DISTURBANCE_MS: (u64, u64) = (0, 13_000);
-/// How long after the end of the faults all moves are over, and all easy repairs are made.
+/// Within this time after the faults, all moves must be over and all easy repairs must be made.
 const REPAIRED_WITHIN: Duration = Duration::from_secs(3 * 3600);
-/// Repair has ended if no member and no Move has changed for so long.
+/// Repair counts as idle if no Move and no pod of a workload has changed for this long.
 const IDLE_FOR: Duration = Duration::from_secs(60);
 
 impl Workloads {
@@ -47,7 +50,8 @@ impl Workloads {
 }
 
 impl World<'_> {
-    /// A call arrives that writes a Move, reads a Lease, or creates a placeholder or a hold.
+    /// Carries out and answers a call that writes a Move, reads a Lease, or creates a
+    /// placeholder or a hold.
     pub(super) fn arrive_at_repair(&mut self, call: &CallInFlight, op: &RepairOp) {
         let outcome = match self.apply_repair(Writer::Quorate(call.who.seat), op) {
             Ok(version) => Outcome::Applied(Some(version).filter(|version| !version.is_empty())),
@@ -60,7 +64,8 @@ impl World<'_> {
         }
     }
 
-    /// Whether a fault strikes a call on its way.
+    /// Decides at random whether a fault hits this call. Evictions are hit more often
+    /// than other calls.
     pub(super) fn strikes_call(&mut self, fault: Fault, op: &Op) -> bool {
         match op {
             Op::Repair(RepairOp::Evict { .. }) => self.strikes_at(fault, EVICTION_FAULT_PERMILLE),
@@ -68,7 +73,7 @@ impl World<'_> {
         }
     }
 
-    /// How the process ends, if its end begins with this call of repair.
+    /// Sometimes decides to end the process after this call of repair, and returns how it ends.
     pub(super) fn end_during_move(&mut self, op: &Op) -> Option<ProcessEnd> {
         let permille = match op {
             Op::Repair(RepairOp::Evict { .. }) => EVICTION_FAULT_PERMILLE,
@@ -83,7 +88,8 @@ impl World<'_> {
         self.maybe_end(permille)
     }
 
-    /// Just after a step of a move, another member crashes, or an urgent pod needs its node.
+    /// Sometimes disturbs a move just after one of its steps: another member crashes, or an urgent
+    /// pod needs that member's node.
     pub(super) fn disturb_move(&mut self, workloads: &Workloads, step: &api::Move) {
         if step.status.phase == MovePhase::Evicting {
             self.evicting.insert(step.spec.pod_uid.clone(), (self.now, step.spec.to.clone()));

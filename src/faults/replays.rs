@@ -1,5 +1,5 @@
 //! Replays the recording of a process while it is written: a second scheduler reads each event from
-//! its JSON, and has to give the same effects.
+//! its JSON, and must produce the same effects as the first.
 
 use std::sync::{Arc, OnceLock};
 
@@ -10,7 +10,7 @@ use crate::scheduler::{Credit, Effect, Event, Scheduler};
 
 pub(super) struct Replayer {
     pub scheduler: Scheduler,
-    /// The first difference of a run.
+    /// The first difference between the replay and the original scheduler in this run.
     pub difference: Arc<OnceLock<String>>,
 }
 

@@ -1,4 +1,4 @@
-//! One API server: a watch cache that lags behind the history and remembers only so much of it.
+//! One API server: a watch cache that lags behind etcd and keeps only the latest writes.
 
 use super::history::{History, StoredObject, StoredWrite};
 use crate::api::Kind;
@@ -7,13 +7,13 @@ use crate::model::Instant;
 /// One API server.
 #[derive(Debug, Default)]
 pub struct ServerReplica {
-    /// How far its watch cache has come.
+    /// The revision that the watch cache has reached.
     pub applied: u64,
     /// No watch can start before this version.
     pub floor: u64,
-    /// It is cut off from etcd until then.
+    /// The API server is cut off from etcd until this time.
     pub cut_off_until: Instant,
-    /// Nobody can connect to it until then.
+    /// The API server accepts no connections until this time.
     pub down_until: Instant,
 }
 
@@ -28,21 +28,21 @@ pub enum Line {
     },
     /// An ERROR event: 410 Expired.
     Expired,
-    /// A line that is cut short; the stream breaks behind it.
+    /// A truncated line, after which the connection breaks.
     CutShort,
-    /// The stream ends as it should.
+    /// The stream ends normally.
     End,
     /// The connection breaks.
     Break,
 }
 
 impl ServerReplica {
-    /// A watch from a version can be served.
+    /// Whether the watch cache can still serve a watch that starts at this revision.
     pub fn remembers(&self, revision: u64) -> bool {
         revision >= self.floor
     }
 
-    /// The API server starts anew: its watch cache begins with what is there now.
+    /// Restarts the API server. Its watch cache has the current state and no earlier writes.
     pub fn restart(&mut self, history: &History) {
         self.applied = history.revision();
         self.floor = self.applied;
@@ -53,7 +53,7 @@ impl ServerReplica {
         self.floor = self.floor.max(self.applied.saturating_sub(kept));
     }
 
-    /// What a watch that has shown everything up to `position` shows next.
+    /// Returns the next lines of a watch that has sent everything up to the revision `position`.
     pub fn lines(&self, history: &History, kind: Kind, position: u64) -> Vec<Line> {
         let fresh = self.applied.saturating_sub(position);
         let writes = history.after(position).iter().take(usize::try_from(fresh).unwrap_or(0));
@@ -101,7 +101,7 @@ mod tests {
         };
         check(0, 0, &[]);
         check(1, 0, &["upsert@1"]);
-        // A pod that has ended is no longer selected, and later is not shown at all.
+        // A pod that has succeeded looks deleted to the watch, and its later writes are not shown.
         check(5, 0, &["upsert@1", "upsert@2", "deleted@3"]);
         check(5, 2, &["deleted@3"]);
         check(5, 7, &[]);

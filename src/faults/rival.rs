@@ -1,6 +1,6 @@
-//! The other scheduler (F22). Like kube-scheduler, it decides on a picture that is somewhat old,
-//! and its bindings take a moment. Random pods hardly ever need the very room that a member is
-//! about to get, so some are made to measure.
+//! The other scheduler (F22). Like kube-scheduler, it decides on a slightly outdated view, and its
+//! bindings take a moment. Random pods hardly ever need exactly the room that a member is about to
+//! get, so some "greedy" pods are sized to need it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,24 +19,30 @@ use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::{self, Kind, Object as _};
 use crate::model::{PodKey, Str};
 
-/// Most bindings land within so many milliseconds, just below `EXPECTED_WITHIN`.
+/// How long most bindings of the other scheduler take, in milliseconds: just below
+/// `EXPECTED_WITHIN`.
 const LANDING_MS: (u64, u64) = (1, 950);
-/// So many bindings in a thousand take up to so many milliseconds instead.
+/// Of a thousand bindings, how many are slow, and how long these take in milliseconds.
 const SLOW_PERMILLE: u64 = 100;
 const SLOW_LANDING_MS: (u64, u64) = (950, 5_000);
-/// For how long after a hold Quorate promises to expect bindings that do not respect it.
+/// For how long after creating a hold Quorate expects bindings that were decided without
+/// seeing the hold.
 const EXPECTED_WITHIN: Duration = Duration::from_secs(1);
-/// So many in a thousand signs that Quorate has chosen a node bring a greedy pod.
+/// Of a thousand writes that show Quorate's choice of a node, how many trigger a competing
+/// ("greedy") pod.
 const GREEDY_PERMILLE: u64 = 400;
-/// Half of these come at once, and the others while the volume is created, in milliseconds.
+/// The delay of a late greedy pod, in milliseconds. Half of the greedy pods come at once, and the
+/// others while the volume is being created.
 const GREEDY_LATE_MS: (u64, u64) = (0, 10_000);
-/// So many greedy pods in a thousand have a higher priority than the member.
+/// Of a thousand greedy pods, how many have a higher priority than the member.
 const HIGHER_PERMILLE: u64 = 150;
-/// A greedy pod outlasts the creation of a volume, but does not fill the cluster for good.
+/// How long a greedy pod exists, in milliseconds. It outlasts the creation of a volume, but does
+/// not fill the cluster permanently.
 const GREEDY_STAYS_MS: (u64, u64) = (20_000, 40_000);
 
 impl World<'_> {
-    /// If a write shows that Quorate has chosen a node for a new volume, a greedy pod may come.
+    /// If a write shows that Quorate has chosen a node for a new volume, sometimes schedules the
+    /// creation of a pod that competes for that node.
     pub(super) fn rival_sees(&mut self, write: &StoredWrite) {
         self.rival.written.push(self.now);
         if self.healed || !self.plan.faults.contains(Fault::Rival) {
@@ -50,7 +56,8 @@ impl World<'_> {
         }
     }
 
-    /// A pod comes that fits on the node, but not together with the member.
+    /// Creates a pod of the other scheduler that fits on the node, but not together
+    /// with the member.
     pub(super) fn rival_covets(&mut self, member: &PodKey, node: &Str) {
         let member = self.pod(member).filter(|pod| pod.spec.node_name.is_empty() && !self.healed);
         let offered = self.history.nodes.get(&PodKey::new("", node.clone()));
@@ -70,7 +77,8 @@ impl World<'_> {
         self.push(end, WorldEvent::Act(Act::Delete(key)));
     }
 
-    /// Chooses any node with room for a pod, and the coveted one if it can.
+    /// Lets the other scheduler choose a node with room for a pod, and send the binding. It prefers
+    /// the node `coveted`.
     pub(super) fn rival_binds(&mut self, key: &PodKey, coveted: Option<&Str>) {
         let is_open = |pod: &&api::Pod| {
             pod.spec.node_name.is_empty() && !self.rival.assumed.contains_key(&pod.metadata.uid)
@@ -104,7 +112,8 @@ impl World<'_> {
         if self.pod(pod).is_none_or(|pod| pod.metadata.uid != *uid) {
             return;
         }
-        // A process can wait only by its own clock.
+        // Quorate measures its wait on its own clock, so judge the binding by the fastest
+        // possible clock.
         let has_fast_clocks = self.plan.faults.contains(Fault::Clock);
         let rate = if has_fast_clocks { self.plan.clock_rates().1 } else { RIGHT };
         let took = self.now.since(*seen_at).as_micros() * u128::from(rate) / u128::from(RIGHT);
@@ -114,8 +123,8 @@ impl World<'_> {
         self.bind_by_other(pod, node);
     }
 
-    /// The nodes with room at a revision. Of all nominations, it respects only those of its own
-    /// pods with the same or a higher priority. Holds are such pods.
+    /// The nodes on which the other scheduler sees room for the pod at a revision. It respects only
+    /// the nominations of its own pods with the same or a higher priority. Holds are such pods.
     fn nodes_for_rival(&self, pod: &api::Pod, revision: u64) -> Vec<Str> {
         let seen = self.history.shown_at(Kind::Pod, revision);
         let seen = seen.iter().filter_map(StoredObject::pod).filter(|other| holds(other));
@@ -145,7 +154,8 @@ impl World<'_> {
     }
 }
 
-/// The member and the node, if a hold for a volume begins, or Quorate nominates a pod with claims.
+/// Returns the member and its chosen node if this write starts a hold for a volume, or if Quorate
+/// nominates a pod with claims.
 fn choice_in(write: &StoredWrite) -> Option<(PodKey, Str)> {
     let new = write.new.as_ref().filter(|_| write.by != Writer::Other)?.pod()?;
     let old = write.old.as_ref().and_then(StoredObject::pod);

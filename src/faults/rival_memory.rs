@@ -1,4 +1,4 @@
-//! What the other scheduler of a run knows and has decided. `rival.rs` says how it acts.
+//! What the simulated second scheduler knows and has decided. `rival.rs` describes how it acts.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,8 @@ use super::dice::Dice;
 use crate::api;
 use crate::model::{Instant, PodKey, Str};
 
-/// How far its picture lags behind, in writes. In a quiet cluster, that can be minutes.
+/// The most writes by which the other scheduler's view lags behind. In a quiet cluster, that
+/// can be minutes.
 const LAG_MAX: u64 = 30;
 
 /// What the other scheduler remembers.
@@ -14,19 +15,20 @@ pub(super) struct Rival {
     pub dice: Dice,
     /// When each revision was written.
     pub written: Vec<Instant>,
-    /// The node of each pod that it has decided on, by uid. It counts them before it sees them.
+    /// The node that the other scheduler has chosen for each pod, by uid. It counts these pods on
+    /// their nodes before its watch shows them there.
     pub assumed: BTreeMap<Str, Str>,
     /// When the clock of a process last jumped.
     pub clock_jumped: Option<Instant>,
 }
 
-/// A binding of the other scheduler on its way.
+/// A binding of the other scheduler that is in flight.
 #[derive(Clone, Debug)]
 pub struct RivalBinding {
     pub pod: PodKey,
     pub uid: Str,
     pub node: Str,
-    /// Until when the picture behind it was current.
+    /// The last time at which the view that this binding was decided on was still current.
     pub seen_at: Instant,
 }
 
@@ -36,8 +38,9 @@ impl Rival {
         Self { dice, written: Vec::new(), assumed: BTreeMap::new(), clock_jumped: None }
     }
 
-    /// The revision that it has seen, and until when that was the newest one. One watch shows it
-    /// all pods in order, so it knows what was written before the pod that it places.
+    /// Picks the revision that the other scheduler has seen, and returns it with the last time at
+    /// which it was the newest one. One watch shows all pods in order, so the revision is never
+    /// older than the pod that is being placed.
     pub(super) fn picture(&mut self, pod: &api::Pod, now: Instant) -> (u64, Instant) {
         let lag = usize::try_from(self.dice.range(0, LAG_MAX)).unwrap_or(0);
         let own = pod.metadata.resource_version.parse().unwrap_or(0);

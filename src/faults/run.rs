@@ -1,4 +1,4 @@
-//! One seed from start to end, and what is told of it.
+//! Runs one seed from start to end, and collects its outcome.
 
 use super::outcome::RunOutcome;
 use super::plan::{RunPlan, Scope};
@@ -6,8 +6,9 @@ use super::timed;
 use super::world::{Setup, World};
 use crate::framework::ProfileError;
 
-/// Runs a seed, and times others beside a tenant where that is in scope. It comes first where there
-/// is nothing else, so that what it finds is found again.
+/// Runs a seed. Some seeds with the tenant fault also get a timed run, which measures the delays of
+/// other pods (T1). If the tenant is the only fault, the timed run comes first, so that a rerun
+/// with only that fault reproduces its violation.
 pub fn run(
     setup: Setup<'_>,
     seed: u64,
@@ -25,7 +26,7 @@ pub fn run(
     }
 }
 
-/// Faults, their end, and what comes after it.
+/// Runs the ordinary simulation of a seed: the faults, the recovery, and the final checks.
 fn play(
     setup: Setup<'_>,
     seed: u64,
@@ -39,7 +40,7 @@ fn play(
     if let Some(text) = world.replay_difference.get() {
         world.checker.report("R3", text.clone(), &[]);
     }
-    // This comes last, so that a run which also does harm reports the harm.
+    // S27 is reported last, so that a run which also breaks another promise reports that one.
     if let Some(text) = world.stray_entry.take() {
         world.checker.report("S27", text, &[]);
     }
@@ -62,7 +63,8 @@ mod tests {
     use crate::faults::fault::{FaultSet, Injected};
     use crate::plugins::registry;
 
-    /// No promise is broken; returns how often faults struck. `tests/it/faults` has longer runs.
+    /// Asserts that no seed breaks a promise, and returns how often each fault occurred.
+    /// `tests/it/faults` has longer runs.
     fn check_holds(seeds: u64, scope: &Scope) -> Injected {
         let registry = registry();
         let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();

@@ -1,5 +1,5 @@
-//! The oracle's own arithmetic: whether a node may take a pod, told from plain objects. It shares
-//! no code with the core and knows only what plans contain.
+//! The checker's own test of whether a node can take a pod, computed from plain API objects. It
+//! shares no code with the scheduler, and covers only the features that the simulation generates.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,11 +18,12 @@ pub struct Scene<'a> {
 pub struct PodOnNode<'a> {
     pub pod: &'a api::Pod,
     pub node: &'a Str,
-    /// The pod may or may not count.
+    /// Whether the scheduler is free to count this pod on the node or not, for example if it is
+    /// only nominated.
     pub doubtful: bool,
 }
 
-/// What pods take and nodes offer: CPU in milli, memory in bytes.
+/// Resources that pods request or nodes offer: CPU in millicores, memory in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ResourceSum {
     pub cpu: i64,
@@ -30,7 +31,8 @@ pub struct ResourceSum {
     pub pods: i64,
 }
 
-/// So many doubtful pods are tried both ways; with more, the checker does not judge.
+/// The most doubtful pods for which the checker tries every combination of counting them or not.
+/// With more, it reports no violation.
 const DOUBTFUL_MAX: usize = 4;
 
 impl ResourceSum {
@@ -60,7 +62,7 @@ impl ResourceSum {
         }
     }
 
-    /// Of each the larger.
+    /// Returns the larger amount of each resource.
     pub fn max(self, other: Self) -> Self {
         Self {
             cpu: self.cpu.max(other.cpu),
@@ -75,14 +77,14 @@ impl ResourceSum {
 }
 
 impl History {
-    /// The nodes and their pods as they are.
+    /// The real, current nodes and the pods on them.
     pub fn scene(&self) -> Scene<'_> {
         Scene::of(&self.nodes, &self.pods)
     }
 }
 
 impl<'a> Scene<'a> {
-    /// The nodes, with those of the pods that take room on them.
+    /// Builds a scene from the nodes and from the pods that are bound and not finished.
     pub fn of(
         nodes: &'a BTreeMap<PodKey, Arc<api::Node>>,
         pods: &'a BTreeMap<PodKey, Arc<api::Pod>>,
@@ -93,8 +95,8 @@ impl<'a> Scene<'a> {
         Self { nodes, placed: placed.collect() }
     }
 
-    /// Why the node must not take the pod: the invariant and the reason. The pod itself must not be
-    /// among those placed.
+    /// Why the node must not take the pod: the invariant and the reason. Returns None if the pod
+    /// fits. The pod itself must not be in `placed`.
     pub fn refuses(&self, pod: &api::Pod, node_name: &str) -> Option<(&'static str, String)> {
         let s3 = |reason: String| Some(("S3", reason));
         let Some(node) = self.nodes.get(&PodKey::new("", node_name)) else {
@@ -118,7 +120,7 @@ impl<'a> Scene<'a> {
         self.crowded(pod, node).map(|reason| ("S2", reason))
     }
 
-    /// Whether the node can take the pod, whichever of the doubtful pods count.
+    /// Whether the node can take the pod, no matter which of the doubtful pods are counted.
     pub fn surely_takes(&self, pod: &api::Pod, node_name: &str) -> bool {
         let (doubtful, sure): (Vec<PodOnNode<'_>>, Vec<PodOnNode<'_>>) =
             self.placed.iter().partition(|placed| placed.doubtful);
@@ -131,7 +133,7 @@ impl<'a> Scene<'a> {
         doubtful.len() <= DOUBTFUL_MAX && (0..1 << doubtful.len()).all(takes)
     }
 
-    /// What the pods on a node take for sure.
+    /// The sum of the requests of the pods on a node, without the doubtful pods.
     pub fn taken(&self, node: &str) -> ResourceSum {
         let on = self.placed.iter().filter(|placed| **placed.node == *node && !placed.doubtful);
         on.fold(ResourceSum::default(), |sum, placed| sum.plus(ResourceSum::of_pod(placed.pod)))
@@ -151,7 +153,8 @@ impl<'a> Scene<'a> {
         Some(format!("the host port {port} is taken"))
     }
 
-    /// A pod in the same domain which the pod, or which the pod does not bear.
+    /// Returns the name of a placed pod that conflicts with `pod` on this node because of the
+    /// required anti-affinity of either pod.
     fn repelled(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
         let sure = self.placed.iter().filter(|placed| !placed.doubtful);
         for PodOnNode { pod: other, node: other_node, .. } in sure {
@@ -180,7 +183,8 @@ impl<'a> Scene<'a> {
         None
     }
 
-    /// A spread constraint that fails however the doubtful pods count.
+    /// Describes a hard spread constraint that the pod would violate on this node, no matter which
+    /// of the doubtful pods are counted.
     fn skewed(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
         let constraints = &pod.spec.topology_spread_constraints;
         let hard = constraints.iter().filter(|c| &*c.when_unsatisfiable == "DoNotSchedule");
@@ -239,7 +243,7 @@ impl<'a> Scene<'a> {
     }
 }
 
-/// Whether a pod takes room: those that have ended do not.
+/// Whether a pod takes room on its node. Pods that have succeeded or failed do not.
 pub fn holds(pod: &api::Pod) -> bool {
     !matches!(&*pod.status.phase, "Succeeded" | "Failed")
 }
@@ -261,7 +265,7 @@ pub fn is_up(pod: &api::Pod, nodes: &BTreeMap<PodKey, Arc<api::Node>>) -> bool {
         && node.is_some_and(|node| is_node_ready(node))
 }
 
-/// Thousandths of an amount, read from its text.
+/// Parses the text of a quantity, and returns its value in thousandths.
 pub fn milli(amount: Option<&crate::model::Quantity>) -> i64 {
     let Some(text) = amount.map(ToString::to_string) else {
         return 0;
@@ -411,9 +415,9 @@ mod tests {
             );
         };
         check(&[], true);
-        // It may take the room.
+        // The doubtful pod may take the room that `p` needs.
         check(&[("q", "a", true)], false);
-        // The pod on c may be what lets another one go to a.
+        // The spread constraint allows a second pod on `a` only if the doubtful pod on `c` counts.
         check(&[("q", "a", false), ("r", "c", true)], false);
         check(&[("r", "c", true)], true);
     }

@@ -1,4 +1,4 @@
-//! Makes a run that breaks a promise smaller, as long as it still breaks it.
+//! Shrinks a run that breaks a promise to fewer faults and pods that still break the same promise.
 
 use std::collections::BTreeSet;
 
@@ -10,16 +10,16 @@ use super::timed;
 use super::world::Setup;
 use crate::framework::ProfileError;
 
-/// So many runs are spent on it at most.
+/// The most runs that the search for a smaller run may use.
 const RUNS_MAX: u32 = 150;
-/// So many lines of a trace are told.
+/// The most lines of a trace that a report shows.
 const LINES_MAX: usize = 60;
 
 /// The smallest run that was found.
 #[derive(Clone, Debug)]
 pub struct Small {
     pub scope: Scope,
-    /// How many pods come.
+    /// How many pods the run has.
     pub pods: usize,
     /// How this run breaks the promise.
     pub text: String,
@@ -33,7 +33,7 @@ struct Shrinker<'a> {
     runs: u32,
 }
 
-/// Leaves out faults, then pods.
+/// Searches for a smaller run that breaks the same promise, by leaving out faults and then pods.
 pub fn shrink(
     setup: Setup<'_>,
     seed: u64,
@@ -64,14 +64,15 @@ pub fn shrink(
 }
 
 impl Shrinker<'_> {
-    /// Whether the same promise is broken.
+    /// Runs the seed with this scope, and returns whether it breaks the same promise as
+    /// the original run.
     fn breaks(&mut self, scope: &Scope) -> Result<bool, ProfileError> {
         self.runs += 1;
         let outcome = run(self.setup, self.seed, scope, false)?;
         Ok(outcome.broken.is_some_and(|broken| broken.invariant == self.invariant))
     }
 
-    /// The pods of the run that breaks the promise.
+    /// The names of the pods in the run that breaks the promise.
     fn names(&self, scope: &Scope) -> BTreeSet<String> {
         match self.invariant {
             "T1" => timed::plan(self.seed, scope, scope.faults).names(),
@@ -105,12 +106,13 @@ impl Shrinker<'_> {
     }
 }
 
-/// The last lines that speak of what the broken promise is about, or of the process itself.
+/// Returns the last lines of the trace that mention a name in `about`, a fault or a start of a
+/// process, or the end of the faults.
 fn shorten(trace: Vec<String>, about: &[String]) -> Vec<String> {
     let speaks = |line: &String| {
         let named = about.iter().any(|name| {
             line.match_indices(name.as_str()).any(|(at, _)| {
-                // `db-1` is not `db-10`.
+                // Match whole names only: `db-1` must not match `db-10`.
                 let next = line[at + name.len()..].chars().next();
                 !next.is_some_and(|c| c.is_ascii_alphanumeric() || c == '-')
             })

@@ -1,5 +1,5 @@
-//! Claims and volumes: the controller of volumes and the driver act some time after what they see,
-//! and the scheduler's writes meet the same misfortune as its other calls.
+//! Simulates claims and volumes. The volume controller and the driver react after a delay, and the
+//! scheduler's writes to storage suffer the same faults as its other calls.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,27 +18,29 @@ use crate::model::PodKey;
 use crate::scheduler::{Change, Event, ObjectChange, Outcome};
 use crate::sim::volumes::{Order, Storage};
 
-/// How long the controller of volumes takes to look at a claim, in milliseconds.
+/// How long the volume controller takes to react to a change of a claim, in milliseconds.
 const CONTROLLER_MS: (u64, u64) = (5, 3_000);
-/// How long the driver takes for a volume, in milliseconds.
+/// How long the driver takes to create a volume, in milliseconds.
 const DRIVER_MS: (u64, u64) = (100, 15_000);
-/// So many volumes in a thousand are refused, and their claims given back.
+/// Of a thousand volumes, how many the driver fails to create. The claim then loses its
+/// selected node.
 const REFUSED_PERMILLE: u64 = 200;
-/// So many pods in a thousand come before their claims, and by how much, in milliseconds.
+/// Of a thousand pods, how many are created before their claims, and how much earlier,
+/// in milliseconds.
 const CLAIMS_LATE_PERMILLE: u64 = 200;
 const CLAIMS_LATE_MS: (u64, u64) = (1, 5_000);
-/// How long after a change a driver says how much room it has, in milliseconds.
+/// How long after a change the driver publishes its new capacity, in milliseconds.
 const ROOM_LATE_MS: (u64, u64) = (10, 30_000);
-/// So many times in a thousand it is wrong, and by how much at most, in gibibytes.
+/// Of a thousand published capacities, how many are wrong, and the largest error in gibibytes.
 const ROOM_WRONG_PERMILLE: u64 = 300;
 const ROOM_WRONG_MAX: i64 = 4;
-/// So many pods in a thousand are deleted together with their claims, and so many claims that were
-/// deleted under a waiting pod are made anew.
+/// Of a thousand deleted pods, how many also lose their claims. Of a thousand claims that were
+/// deleted while their pod was pending, how many are created again.
 const DROPPED_PERMILLE: u64 = 300;
 const RENEWED_PERMILLE: u64 = 700;
 
 impl World<'_> {
-    /// Whoever made a pod makes its claims, before it or a little later.
+    /// Creates the claims of a new pod, either at once or a little after the pod.
     pub(super) fn claims_come(&mut self, pod: &PodKey) {
         if !self.plan.claims.contains_key(&*pod.name) {
             return;
@@ -60,7 +62,7 @@ impl World<'_> {
         }
     }
 
-    /// Writes what the model of storage has made.
+    /// Stores the changes of claims, volumes and capacities that the storage model has produced.
     pub(super) fn carry(&mut self, by: Writer, events: impl IntoIterator<Item = Event>) {
         for event in events {
             let object = match event {
@@ -89,7 +91,7 @@ impl World<'_> {
         }
     }
 
-    /// Controllers see a write.
+    /// Passes a write to the storage model, and schedules the volume controller's reaction to it.
     pub(super) fn controllers_see(&mut self, write: &StoredWrite) {
         let claim = match &write.new {
             Some(StoredObject::Claim(_)) => Some(write.key.clone()),
@@ -110,7 +112,7 @@ impl World<'_> {
         }
     }
 
-    /// The controller of volumes looks at a claim.
+    /// Lets the volume controller reconcile a claim.
     pub(super) fn look_at(&mut self, claim: &PodKey) {
         self.storage.resume_at(self.history.revision());
         let (events, started) = self.storage.sync(claim);
@@ -125,7 +127,7 @@ impl World<'_> {
         }
     }
 
-    /// The driver is through with an order: the volume is there, or it is refused.
+    /// Lets the driver finish a request for a volume: it creates the volume, or fails.
     pub(super) fn fill(&mut self, order: &Order) {
         self.let_pods_wait(NEXT_VOLUME_WITHIN);
         self.storage.resume_at(self.history.revision());
@@ -144,7 +146,7 @@ impl World<'_> {
         }
     }
 
-    /// The driver says how much room it has, and may be wrong for a while.
+    /// Publishes the driver's free capacity. While there are faults, the value is sometimes wrong.
     pub(super) fn publish_room(&mut self) {
         let wrong = !self.healed && self.dice.others.permille(ROOM_WRONG_PERMILLE);
         let most = ROOM_WRONG_MAX.unsigned_abs();
@@ -156,7 +158,8 @@ impl World<'_> {
         self.will_publish_room();
     }
 
-    /// A pod is gone. Its claims may be deleted with it, and go now if they were before.
+    /// Handles the claims of a removed pod. Sometimes deletes them too, and releases those that
+    /// were already terminating.
     fn claims_follow(&mut self, write: &StoredWrite) {
         let Some(StoredObject::Pod(pod)) = &write.old else { return };
         let names: Vec<PodKey> = claims::names(pod).collect();
@@ -171,7 +174,7 @@ impl World<'_> {
         names.into_iter().for_each(|claim| self.will_release(claim));
     }
 
-    /// Somebody deletes the claims of a pod. They stay while a pod on a node uses them.
+    /// Marks the claims of a pod as deleted. They remain as long as a pod on a node uses them.
     pub(super) fn drop_claims(&mut self, pod: &PodKey) {
         let planned =
             self.plan.claims.get(&*pod.name).into_iter().flatten().map(|claim| claim.key());
@@ -189,8 +192,8 @@ impl World<'_> {
         self.push(self.now.plus(wait), WorldEvent::Act(Act::ReleaseClaim(claim)));
     }
 
-    /// A claim that is being deleted goes, and its volume may go with it. Whoever made a pod that
-    /// still waits for the claim may make it anew.
+    /// Removes a terminating claim that no pod on a node uses, and possibly its volume. If a
+    /// pending pod still needs the claim, the claim may be created again.
     pub(super) fn release_claim(&mut self, key: &PodKey) {
         let going = self.history.claims.get(key).map(|claim| &claim.metadata.deletion_timestamp);
         let uses = |pod: &&Arc<api::Pod>| claims::names(pod).any(|name| name == *key);
@@ -216,7 +219,7 @@ impl World<'_> {
         self.carry(Writer::Other, gone);
     }
 
-    /// A write of the scheduler about a claim or a volume arrives.
+    /// Carries out and answers a write of the scheduler to a claim or a volume.
     pub(super) fn arrive_at_storage(&mut self, call: &CallInFlight, write: &framework::Write) {
         self.edit_claim(write);
         self.storage.resume_at(self.history.revision());
@@ -234,7 +237,8 @@ impl World<'_> {
         }
     }
 
-    /// Somebody writes something else on the claim just before.
+    /// Sometimes edits a claim just before the scheduler's write to it arrives, to
+    /// cause a conflict.
     fn edit_claim(&mut self, write: &framework::Write) {
         let framework::Write::SelectNode { claim, .. } = write else { return };
         if self.history.claims.contains_key(claim) && self.strikes(Fault::Conflict) {
@@ -246,7 +250,7 @@ impl World<'_> {
         }
     }
 
-    /// The disks that are there from the start.
+    /// Sets up the storage model, and stores the volumes and capacities that exist from the start.
     pub(super) fn list_disks(&mut self) {
         let mut objects = Objects::default();
         objects.storage_classes = self.plan.classes();

@@ -1,4 +1,5 @@
-//! Clusters in which holds and anchors reach their limits. Random ones hardly ever do.
+//! Special clusters ("strains") in which holds and anchors reach their limits. Random clusters
+//! hardly ever reach them.
 
 use std::time::Duration;
 
@@ -9,9 +10,10 @@ use super::workloads::{Disk, Workloads};
 use crate::api;
 use crate::model::{CPU, Instant, Quantity};
 
-/// So many in a thousand clusters with databases have a strain.
+/// Of a thousand clusters with databases, how many get `FullQuota`, `SlowStops` or `LateRoom`.
 const STRAINED_PERMILLE: u64 = 150;
-/// So many in a thousand of the others have closed zones. Without them, hardly any member waits.
+/// Of a thousand clusters without another strain, how many get `ClosedZones`. Without cordoned
+/// zones, hardly any member waits for a safer node.
 const CLOSED_PERMILLE: u64 = 300;
 const RESTART_AFTER: Duration = Duration::from_secs(20);
 const ROOM_AFTER: Duration = Duration::from_secs(180);
@@ -20,9 +22,10 @@ const BACKLOG: usize = 40;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Strain {
-    /// A quota refuses the successors of members until the faults end.
+    /// A quota refuses the replacement pods of members until the faults end.
     FullQuota,
-    /// Members stop slowly, beside pods of a low priority, while pods of a higher one are pending.
+    /// Members terminate slowly and share nodes with pods of a low priority, while pods of a higher
+    /// priority are pending.
     SlowStops,
     /// The nodes of one zone have no room at first.
     LateRoom,
@@ -43,7 +46,7 @@ impl Strain {
         if self == Self::SlowStops { SLOW_STOP } else { Duration::ZERO }
     }
 
-    /// Changes the cluster at the start. Returns what happens later.
+    /// Changes the initial cluster for this strain. Returns the actions that are to happen later.
     pub(super) fn apply(
         self,
         workloads: &mut Workloads,
@@ -79,14 +82,15 @@ fn is_in_third_zone(node: &api::Node) -> bool {
     node.metadata.labels.get(ZONE).is_some_and(|zone| zone == "zone-2")
 }
 
-/// Takes the room of a node, and returns the act that gives it back.
+/// Shrinks a node to almost no CPU, and returns the action that restores it later.
 fn shrink(node: &mut api::Node) -> (Instant, Act) {
     let restore = Act::Restore(Box::new(node.clone()));
     node.status.allocatable.insert(CPU.into(), Quantity::from_milli(100));
     (Instant(0).plus(ROOM_AFTER), restore)
 }
 
-/// Returns the act that opens the node again.
+/// Cordons a node unless it is in one of the first two zones. Returns the action that
+/// uncordons it later.
 fn cordon_beyond_two_zones(node: &mut api::Node) -> Option<(Instant, Act)> {
     node.metadata.labels.get(ZONE).filter(|zone| !["zone-0", "zone-1"].contains(&&***zone))?;
     let restore = Act::Restore(Box::new(node.clone()));

@@ -14,27 +14,28 @@ use crate::model::{Instant, Str};
 use crate::process::{Ask, Purpose};
 use crate::watch::{Failure, Request};
 
-/// A watch is told about every minute how far the API server has come.
+/// The time between two bookmarks of a watch, in milliseconds: about a minute.
 const BOOKMARK_EVERY_MS: (u64, u64) = (50_000, 65_000);
-/// And once more so long before its time is over.
+/// A watch gets one more bookmark this long before its timeout.
 const BOOKMARK_BEFORE_END: Duration = Duration::from_secs(2);
-/// So many pages in a thousand find their version compacted.
+/// Of a thousand requests for a further page of a list, how many fail because the version
+/// was compacted.
 const COMPACTED_PERMILLE: u64 = 250;
-/// Once faults are over an API server remembers at least so many writes: more than come between two
-/// bookmarks, as real ones do.
+/// After the faults, a watch cache keeps at least this many writes. As in a real cluster, that is
+/// more than occur between two bookmarks.
 const REMEMBERED_MIN: u64 = 1_000;
-/// How long an API server waits for its watch cache before it gives a consistent list up.
+/// How long an API server waits for its watch cache to catch up before it fails a consistent list.
 const FRESH_WITHIN: Duration = Duration::from_secs(3);
 
 impl World<'_> {
-    /// A feed sends a request.
+    /// Sends a feed's request for a list or a watch, unless a fault loses it.
     pub(super) fn ask(&mut self, who: Who, kind: Kind, ask: Ask) {
         if ask.purpose == Purpose::Watch {
             if let Some(mirror) = self.checker.mirrors.get_mut(&who.seat) {
                 mirror.asks(kind, &ask);
             }
             self.tell(|| format!("process {} asks for {kind}: {:?}", who.seat, ask.request));
-            // The feed has let go of what it read before.
+            // A new request closes the feed's previous watch.
             self.streams.retain(|_, stream| stream.who != who || stream.kind != kind);
             if self.strikes(Fault::LostRequest) {
                 self.inject(Fault::LostRequest, || format!("{:?}", ask.request));
@@ -45,7 +46,7 @@ impl World<'_> {
         self.push(at, WorldEvent::Ask(who, kind, ask));
     }
 
-    /// A list or watch reaches one of the API servers.
+    /// Answers a request for a list or a watch at a randomly chosen API server.
     pub(super) fn asked(&mut self, who: Who, kind: Kind, ask: &Ask) {
         if self.host(who).is_none() {
             return;
@@ -80,7 +81,8 @@ impl World<'_> {
         }
     }
 
-    /// What strikes a list or the start of a watch.
+    /// Returns the error with which a fault fails a list or the start of a watch, if
+    /// a fault occurs.
     fn list_fails(&mut self, kind: Kind, request: &Request) -> Option<Failure> {
         let watch = matches!(request, Request::Watch { .. });
         if watch && self.refused_starts > 0 && !self.healed {
@@ -124,7 +126,7 @@ impl World<'_> {
                     None => return Message::Refused(Failure::with_code(410, "Expired")),
                 }
             }
-            // An API server that is cut off cannot tell what is new.
+            // An API server that is cut off from etcd cannot learn the latest revision.
             None if self.now < self.replicas[replica].cut_off_until => {
                 return Message::Refused(Failure::with_code(504, "Timeout"));
             }
@@ -202,7 +204,8 @@ impl World<'_> {
         streams.into_iter().for_each(|id| self.pump(id));
     }
 
-    /// Shows what there is to show.
+    /// Sends the lines that a watch has not sent yet, as far as its API server's watch
+    /// cache has them.
     pub(super) fn pump(&mut self, id: u64) {
         let Some(stream) = self.streams.get(&id).filter(|stream| !stream.silent) else {
             return;
@@ -241,7 +244,8 @@ impl World<'_> {
         self.push(self.now.plus(wait), WorldEvent::Bookmark(id));
     }
 
-    /// The time of a watch is over, or that of a list which waited for a fresh watch cache.
+    /// Ends a watch at its timeout, or fails a streaming list that has waited too long for
+    /// the watch cache.
     pub(super) fn close(&mut self, id: u64) {
         let Some(stream) = self.streams.get(&id) else { return };
         match stream.waits_for {
@@ -251,9 +255,9 @@ impl World<'_> {
                 self.streams.remove(&id);
             }
             Some(_) => {}
-            // Nothing gets through, not even the end.
+            // A silent watch sends nothing, not even its end.
             None if stream.silent => {}
-            // The end of a wait is not that of the watch which followed it.
+            // This timer was for the wait of a streaming list, which has since become a watch.
             None if self.now < stream.ends_at => {}
             None => self.end(id, Line::End),
         }
@@ -288,7 +292,7 @@ impl World<'_> {
         self.push(at, WorldEvent::Hear(who, kind, ticket, heard));
     }
 
-    /// Something reaches a feed.
+    /// Delivers a message of a list or a watch to the feed of a process, and to the checker.
     pub(super) fn hear(&mut self, who: Who, kind: Kind, number: u64, message: &Message) {
         let now = self.now;
         let Some(host) = self.host(who) else { return };
@@ -303,7 +307,7 @@ impl World<'_> {
     }
 }
 
-/// What a streaming list shows: everything, and a bookmark behind it.
+/// Returns the initial lines of a streaming list: all objects, and then a bookmark.
 fn whole_list(history: &History, kind: Kind, revision: u64) -> Vec<Line> {
     let objects: Vec<StoredObject> = history.shown_at(kind, revision);
     let end = Line::Bookmark { revision, ends_list: true };

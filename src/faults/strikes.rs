@@ -1,5 +1,5 @@
-//! Faults that strike at a time: at watches, at API servers, and at the process itself. And their
-//! end.
+//! Injects the faults that occur at a planned time and hit watches, API servers or a process of
+//! Quorate. Also ends all faults.
 
 use std::time::Duration;
 
@@ -15,19 +15,20 @@ use crate::api::Kind;
 
 /// How long an API server is cut off from etcd, in milliseconds.
 const CUT_OFF_MS: (u64, u64) = (5_000, 100_000);
-/// How long an API server that restarts is away, in milliseconds.
+/// How long a restarting API server is unreachable, in milliseconds.
 const DOWN_MS: (u64, u64) = (500, 8_000);
-/// How much later one kind is shown than the other, and for how long, in milliseconds.
+/// By how much the events of one kind are delayed, and how long this fault lasts, in milliseconds.
 const LATE_MS: (u64, u64) = (500, 20_000);
 const LATE_LASTS_MS: (u64, u64) = (5_000, 60_000);
-/// How long a process stands still, in milliseconds.
+/// How long a process pauses, in milliseconds.
 const PAUSE_MS: (u64, u64) = (2_000, 120_000);
-/// How long it takes until a process that died is started again, in milliseconds. What it has sent
-/// has landed or is lost by then.
+/// How long it takes until a process that died is started again, in milliseconds. By then, the
+/// calls that it has sent have arrived or are lost.
 const RESTART_MS: (u64, u64) = (5_000, 20_000);
-/// The end of a process begins after at most so many more calls.
+/// The most calls that a process still sends between the planning of its end and the end itself.
 const CALLS_MAX: u64 = 40;
-/// So many in a thousand are not killed but asked to stop, and so many of these at any time.
+/// Of a thousand ends of a process, how many are a request to stop rather than a kill. Of a
+/// thousand such requests, how many come at once rather than during a call.
 const STOPS_PERMILLE: u64 = 500;
 const IDLE_PERMILLE: u64 = 200;
 
@@ -51,8 +52,8 @@ impl World<'_> {
         }
     }
 
-    /// All faults end: connections that are broken are found to be so, clocks are right, and
-    /// everything runs.
+    /// Ends all faults: silent watches break, API servers catch up, clocks run at the true rate,
+    /// and paused processes resume.
     pub fn heal(&mut self) {
         self.healed = true;
         self.checker.repair.is_healed = true;
@@ -82,7 +83,7 @@ impl World<'_> {
         }
     }
 
-    /// A watch ends or breaks, or all those of an API server do.
+    /// Ends or breaks one watch, or restarts an API server and so breaks all its watches.
     fn drop_watch(&mut self) {
         let Some(id) = self.some_watch(Fault::WatchDrop) else { return };
         let dice = self.fault_dice(Fault::WatchDrop);
@@ -105,7 +106,7 @@ impl World<'_> {
         }
     }
 
-    /// The connection breaks, maybe within a line.
+    /// Breaks the connection of a watch, possibly in the middle of a line.
     fn break_watch(&mut self, id: u64) {
         if self.plan.faults.contains(Fault::CorruptAnswer) && !self.healed {
             self.inject(Fault::CorruptAnswer, || format!("the last line of stream {id}"));
@@ -121,7 +122,8 @@ impl World<'_> {
         self.end(id, Line::End);
     }
 
-    /// A watch breaks, nobody can connect for a while, and what happens then is forgotten.
+    /// Breaks a watch and makes all API servers unreachable for a while. They then drop their
+    /// history, so the events in between are lost.
     fn skip_events(&mut self) {
         let Some(id) = self.some_watch(Fault::SkippedEvents) else { return };
         let away = self.fault_dice(Fault::SkippedEvents).millis(DOWN_MS.0, DOWN_MS.1);
@@ -163,7 +165,8 @@ impl World<'_> {
         }
     }
 
-    /// The process will be killed or asked to stop, mostly while a call of it is under way.
+    /// Plans that a process is killed or asked to stop, usually while one of its
+    /// calls is in flight.
     fn prepare_end(&mut self) {
         let dice = self.fault_dice(Fault::Crash);
         let calls = dice.range(1, CALLS_MAX);
@@ -179,7 +182,8 @@ impl World<'_> {
         }
     }
 
-    /// How the process ends, if it does: after so many in a thousand calls like this one.
+    /// Decides with a probability of `permille` in a thousand that a process ends, and
+    /// returns how it ends.
     pub(super) fn maybe_end(&mut self, permille: u64) -> Option<ProcessEnd> {
         if !self.strikes_at(Fault::Crash, permille) {
             return None;
@@ -198,7 +202,7 @@ impl World<'_> {
         self.turn_by(seat, now);
     }
 
-    /// The process is gone, and everything that it knew.
+    /// Ends a process and discards all its state. Schedules its restart.
     pub(super) fn die(&mut self, seat: usize) {
         let wait = self.dice.others.millis(RESTART_MS.0, RESTART_MS.1);
         let now = self.now;
@@ -215,7 +219,8 @@ impl World<'_> {
         self.push(now.plus(wait), WorldEvent::Start(seat));
     }
 
-    /// The process stands still, now or between its next decision and what follows from it.
+    /// Pauses a process, either now or between its next decision and the sending of the
+    /// resulting calls.
     fn pause(&mut self) {
         let seat = self.some_seat(Fault::Pause);
         let dice = self.fault_dice(Fault::Pause);
@@ -240,7 +245,7 @@ impl World<'_> {
         self.push(self.now.plus(time), WorldEvent::Resume(seat));
     }
 
-    /// The process goes on, and finds all that came meanwhile.
+    /// Resumes a paused process, and delivers all events that have arrived in the meantime.
     pub(super) fn resume(&mut self, seat: usize) {
         let Some(held) = self.seats.get_mut(seat).and_then(|place| place.held.take()) else {
             return;
@@ -252,14 +257,16 @@ impl World<'_> {
         }
     }
 
-    /// The clock runs at another rate, and may have jumped, as after a machine was suspended.
+    /// Changes the rate of a process's clock. The clock may also jump, as after a machine
+    /// was suspended.
     fn turn_clock(&mut self) {
         let seat = self.some_seat(Fault::Clock);
         let (least, most) = self.plan.clock_rates();
         let alone = self.plan.seats == 1;
         let dice = self.fault_dice(Fault::Clock);
         let permille = dice.range(least, most);
-        // No time has passed for the others; such a clock is wrong for an election.
+        // Only the clock of a single process jumps. No time would pass for other processes, and a
+        // leader election does not tolerate that.
         let jumps = alone && dice.permille(300);
         let jump = if jumps { dice.millis(1_000, 3_600_000) } else { Duration::ZERO };
         let now = self.now;

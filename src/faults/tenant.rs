@@ -14,10 +14,10 @@ use crate::testing::{PodBuilder, pod};
 pub const NAMESPACE: &str = "tenant";
 /// The schedulerName of pods that nobody schedules.
 const NOBODY: &str = "nobody";
-/// The label of pods that cannot grow.
+/// The label of pods that have the maximum size, so that the API server refuses writes to them.
 const FULL: &str = "full";
 
-/// What the tenant does in ordinary runs.
+/// How much trouble the tenant causes in ordinary runs.
 pub const AMONG_FAULTS: Scale = Scale {
     within: Duration::from_secs(200),
     refused: (3, 15),
@@ -29,7 +29,7 @@ pub const AMONG_FAULTS: Scale = Scale {
     nominated_rounds: (1, 2),
     nodes_max: 12,
 };
-/// What the tenant does where others are timed.
+/// How much trouble the tenant causes in the runs that measure the delays of other pods (T1).
 pub const AMONG_TIMED: Scale = Scale {
     within: Duration::from_secs(25),
     refused: (20, 60),
@@ -42,39 +42,39 @@ pub const AMONG_TIMED: Scale = Scale {
     nodes_max: usize::MAX,
 };
 
-/// How long after they have come pods are rejected by their kubelet, and removed, in milliseconds.
+/// How long after its creation a pod is rejected by its kubelet, and is removed, in milliseconds.
 const REJECTED_MS: (u64, u64) = (50, 1_000);
 const REMOVED_MS: (u64, u64) = (1_500, 3_000);
 
-/// How much the tenant does, each at least and at most.
+/// How much trouble the tenant causes. Each pair is a minimum and a maximum.
 #[derive(Clone, Copy, Debug)]
 pub struct Scale {
-    /// Its pods come within this time.
+    /// The tenant creates its pods within this time from the start.
     within: Duration,
-    /// Pods whose bindings a webhook refuses, and those for which it takes its time: of these the
-    /// scheduler has many under way.
+    /// The number of pods if a webhook refuses their bindings, and if it delays them. With a slow
+    /// webhook, the scheduler has many bindings in flight.
     refused: (u64, u64),
     slow: (u64, u64),
-    /// Pods that cannot grow.
+    /// The number of pods that have the maximum size.
     full: (u64, u64),
-    /// Pods that somebody changes all the time, and for how long.
+    /// The number of pods that are edited constantly, and how long the edits go on.
     busy: (u64, u64),
     edited_for: Duration,
-    /// How often each node gets a pod that its kubelet rejects.
+    /// How many times each node gets a pod that its kubelet rejects.
     rejected_rounds: (u64, u64),
-    /// How often each node is set aside for a pod that nobody schedules.
+    /// How often each node is nominated for a pod that no scheduler handles.
     nominated_rounds: (u64, u64),
-    /// It means no more nodes than these.
+    /// The most nodes that the tenant targets.
     nodes_max: usize,
 }
 
 /// An admission webhook for the bindings of the tenant's pods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Webhook {
-    /// It takes its time, and then admits some. Otherwise it refuses all at once, or nobody serves
-    /// it, which is the same.
+    /// Whether the webhook answers slowly and admits some calls. Otherwise it refuses all calls at
+    /// once, as a webhook without a server does too.
     pub is_slow: bool,
-    /// It is asked about changes of a pod's status, too.
+    /// Whether the webhook also handles writes to a pod's status.
     pub sees_status: bool,
 }
 
@@ -95,7 +95,7 @@ struct TenantPods<'a> {
 }
 
 impl TenantBehavior {
-    /// One sort of trouble at least, and any of them together.
+    /// Generates a random combination of kinds of trouble, with at least one kind.
     pub fn new(seed: u64, nodes: &[api::Node], scale: &Scale) -> Self {
         let sorts = [
             TenantPods::webhook,
@@ -124,12 +124,12 @@ pub fn is_full(pod: &api::Pod) -> bool {
     pod.metadata.labels.contains_key(FULL)
 }
 
-/// Whether the pod stays without a node, whatever room there is.
+/// Whether the pod can never be bound, however much room there is.
 pub fn is_hopeless(pod: &api::Pod) -> bool {
     is_full(pod) || &*pod.spec.scheduler_name == NOBODY
 }
 
-/// Whether an object is a pod of somebody else than the tenant.
+/// Whether an object is a pod that does not belong to the tenant.
 pub fn is_neighbour(object: &StoredObject) -> bool {
     matches!(object, StoredObject::Pod(pod) if &*pod.metadata.namespace != NAMESPACE)
 }
@@ -165,7 +165,8 @@ impl TenantPods<'_> {
         }
     }
 
-    /// Whoever names a node in the spec of a pod goes past all schedulers.
+    /// Plans pods that name their node in the spec, and so bypass all schedulers. Their
+    /// kubelets reject them.
     fn rejected_pods(&mut self) {
         for round in 0..self.dice.range(self.scale.rejected_rounds.0, self.scale.rejected_rounds.1)
         {
@@ -182,10 +183,11 @@ impl TenantPods<'_> {
         }
     }
 
-    /// Nodes that a scheduler has set aside before it went for good.
+    /// Plans pods that request a whole node and are nominated to it, as if by a scheduler that no
+    /// longer exists.
     fn nominated_pods(&mut self) {
         let rounds = self.dice.range(self.scale.nominated_rounds.0, self.scale.nominated_rounds.1);
-        // A node may be kept for a moment each time, so that the times lie apart.
+        // Quorate may respect each nomination for a moment, so the rounds are spread out in time.
         let part = self.scale.within / u32::try_from(rounds).unwrap_or(1);
         for round in 0..rounds {
             let first = part * u32::try_from(round).unwrap_or(0);
@@ -204,7 +206,7 @@ impl TenantPods<'_> {
         Instant(0).plus(self.dice.millis(0, within))
     }
 
-    /// A pod that asks for next to nothing.
+    /// Builds a pod of the tenant with tiny resource requests.
     fn pod(&self, name: &str) -> PodBuilder {
         let name = format!("tenant-{name}");
         pod(&name)

@@ -1,5 +1,5 @@
-//! How long others wait beside a tenant who makes trouble: the same quiet cluster with and without
-//! it.
+//! Measures how long other pods wait for their binding (T1), by running the same quiet cluster with
+//! and without a tenant who causes trouble.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,27 +18,27 @@ use crate::framework::ProfileError;
 use crate::model::Instant;
 use crate::testing::{node, pod};
 
-/// So many seeds in a thousand are timed where there are other faults, too.
+/// Of a thousand seeds that have other faults besides the tenant, how many also measure delays.
 const TIMED_PERMILLE: u64 = 125;
-/// When the first pod comes. By then everything has been listed.
+/// When the first measured pod is created. By then, the scheduler has listed everything.
 const BEGINS: Duration = Duration::from_secs(2);
-/// No pod comes later.
+/// No measured pod is created after this time.
 const COMING_ENDS: Duration = Duration::from_secs(32);
-/// How long after one pod the next one comes, in milliseconds.
+/// The time between the creation of two measured pods, in milliseconds.
 const NEXT_MS: (u64, u64) = (250, 750);
-/// A pod without a node by then counts as never bound.
+/// When the run ends. A pod that has no node by then counts as never bound.
 const ENDS: Duration = Duration::from_secs(40);
 
-/// The tenant without any other fault.
+/// The set of faults that contains only the tenant.
 pub const ALONE: FaultSet = FaultSet::NONE.with(Fault::Tenant);
 
-/// Whether others are timed beside the tenant.
+/// Whether this seed also measures how much the tenant delays other pods.
 pub fn is_timed(seed: u64, faults: FaultSet) -> bool {
     faults == ALONE
         || faults.contains(Fault::Tenant) && Dice::new(seed, "timed").permille(TIMED_PERMILLE)
 }
 
-/// Times others without the tenant and beside it.
+/// Runs the same cluster without and with the tenant, and compares the delays of the other pods.
 pub fn run(
     setup: Setup<'_>,
     seed: u64,
@@ -63,7 +63,7 @@ pub fn run(
     })
 }
 
-/// A cluster with room for everybody, one process, and small pods of several namespaces.
+/// Plans a cluster with room for all pods, one process, and small pods in several namespaces.
 pub fn plan(seed: u64, scope: &Scope, faults: FaultSet) -> RunPlan {
     let mut dice = Dice::new(seed, "timed plan");
     let nodes: Vec<api::Node> = (0..dice.range(3, 8)).map(roomy).collect();

@@ -1,4 +1,4 @@
-//! A write as a line of the trace.
+//! Formats a write as a line of the trace.
 
 use super::history::{StoredObject, StoredWrite};
 use super::scene::is_ready;

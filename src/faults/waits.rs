@@ -1,4 +1,5 @@
-//! The times from which members decide to wait, and how long L1 excuses such a wait.
+//! The timestamps on which members base their wait for a safer node, and how long the check of L1
+//! allows such a wait.
 
 use std::time::Duration;
 
@@ -10,9 +11,9 @@ use super::world::World;
 use crate::api;
 use crate::model::later;
 
-/// No wait ends later after the creation of its pod.
+/// A member's wait ends at the latest this long after the creation of its pod.
 const WAIT_MAX: Duration = Duration::from_secs(15 * 60);
-/// A slow clock has lost this much when the faults end.
+/// The most time that a slow clock can have lost when the faults end.
 const CLOCK_LAG_MAX: Duration = Duration::from_secs(2 * 60);
 const BOUND_WITHIN: Duration = Duration::from_secs(60);
 
@@ -22,7 +23,7 @@ impl World<'_> {
         Timestamp::from_second(date_of(self.now).as_second()).ok()
     }
 
-    /// Puts off the check of L1 while a member waits.
+    /// Postpones the check of L1 while a member waits for a safer node.
     pub(super) fn excuse_waits(&mut self) {
         let pending = self.history.pods.values().filter(|pod| pod.spec.node_name.is_empty());
         let last_end = pending.filter_map(|pod| end_of_wait(pod)).max();
@@ -32,7 +33,8 @@ impl World<'_> {
     }
 }
 
-/// The time that the pod's annotation announces, within the limit.
+/// The end of the wait that the pod's annotation announces, but at most `WAIT_MAX` after the
+/// pod's creation.
 fn end_of_wait(pod: &api::Pod) -> Option<Timestamp> {
     let text = pod.metadata.annotations.get("quorate.dev/wait")?;
     let wait: Value = serde_json::from_str(text).ok()?;

@@ -1,5 +1,5 @@
-//! The cluster of a run with repair: databases, some of them badly placed, and stateless pods that
-//! fill zones.
+//! Generates the workloads of a cluster with databases: the databases, some of them badly placed,
+//! and stateless pods that fill zones.
 
 use std::collections::BTreeMap;
 
@@ -21,10 +21,11 @@ pub const DO_NOT_EVICT: [(&str, &str); 2] = [
 ];
 
 const NODE_MILLI_CPU: i64 = 4_000;
-/// In so many clusters in a thousand, an application fills all nodes and has so many pending pods.
+/// Of a thousand clusters, how many have an application that fills all nodes, and how many of its
+/// pods then stay pending.
 const BACKLOG_PERMILLE: u64 = 250;
 const BACKLOG_PENDING: usize = 6;
-/// Higher than the priority of each member.
+/// The priority of urgent pods, which is higher than that of any member.
 const URGENT: i32 = 1_000;
 pub const NAME: &str = "app.kubernetes.io/name";
 pub const COMPONENT: &str = "app.kubernetes.io/component";
@@ -35,11 +36,12 @@ pub const INSTANCE: &str = "app.kubernetes.io/instance";
 pub struct Workloads {
     pub databases: Vec<TestedDatabase>,
     pub stateless: Vec<StatelessApp>,
-    /// Whether placeholder pods have the namespace of repair, or else that of holds.
+    /// Whether placeholder pods are created in the namespace of repair. Otherwise they use the
+    /// namespace of holds.
     pub has_placeholders: bool,
     /// Whether an autoscaler adds nodes for placeholder pods.
     pub has_autoscaler: bool,
-    /// No member starts on this node.
+    /// A node on which no member becomes ready while there are faults.
     pub broken_node: Option<Str>,
 }
 
@@ -48,7 +50,7 @@ pub struct Workloads {
 pub struct TestedDatabase {
     pub name: Str,
     pub size: usize,
-    /// The database stops if fewer members are up.
+    /// How many members must be up. With fewer, the database stops.
     pub needed: usize,
     pub disk: Disk,
     /// Somebody has to unseal a member after each start.
@@ -73,7 +75,7 @@ pub enum Disk {
 /// Why the readiness of members is not enough for a move.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hazard {
-    /// A member is ready before it works.
+    /// Members have no readiness probe, so they look ready before they work.
     NoProbe,
     /// A member works only some time after it is ready. The StatefulSet says how long.
     SlowStart,
@@ -90,7 +92,8 @@ pub struct StatelessApp {
     pub template: api::Pod,
     /// The node of each pod at the start.
     pub nodes: Vec<Str>,
-    /// How many more pods it asks for. They take what room is left, and the others wait.
+    /// How many pods the ReplicaSet wants beyond those in `nodes`. They fill the remaining room,
+    /// and the rest stay pending.
     pub backlog: usize,
 }
 
@@ -107,7 +110,7 @@ enum Engine {
 type FreeCpu = BTreeMap<Str, i64>;
 
 impl Workloads {
-    /// Workloads for the room that the `placed` pods leave on the nodes.
+    /// Generates workloads that fit into the room that the `placed` pods leave on the nodes.
     pub fn new(seed: u64, nodes: &[api::Node], placed: &[api::Pod]) -> Self {
         let mut dice = Dice::new(seed, "workloads");
         let mut free: FreeCpu =
@@ -164,7 +167,7 @@ impl TestedDatabase {
         (0..self.size).map(|ordinal| PodKey::new("default", self.name_of(ordinal)))
     }
 
-    /// A pending member, without a uid.
+    /// Builds the pending pod of a member, without a uid.
     pub fn member(&self, ordinal: usize) -> api::Pod {
         let name = self.name_of(ordinal);
         let mut member = self.template.clone();
@@ -229,7 +232,8 @@ impl TestedDatabase {
         self.has_budget.then(|| budget(&self.name, &self.template, 1))
     }
 
-    /// A classic queue of RabbitMQ has only one copy.
+    /// Whether the number of copies of the data is unknown. This is true for RabbitMQ, whose
+    /// classic queues have only one copy.
     pub(super) fn has_unknown_copies(&self) -> bool {
         self.template.metadata.labels.get(NAME).is_some_and(|name| name == "rabbitmq")
     }
@@ -244,7 +248,8 @@ impl TestedDatabase {
         let disks = [Network, Network, Network, Network, Network, Zonal, Zonal, Local, EmptyDir];
         let disk = *dice.pick(&disks).unwrap_or(&Network);
         let size = if dice.permille(300) { 5 } else { 3 };
-        // Any two nodes of RabbitMQ can hold two of the three replicas of a queue.
+        // Any two nodes of RabbitMQ can hold two of the three replicas of a queue, so RabbitMQ can
+        // lose only one member.
         let needed = if engine == RabbitMq { size - 1 } else { size / 2 + 1 };
 
         let labels = [engine.labels(), &[(INSTANCE, &name)]].concat();
@@ -269,7 +274,8 @@ impl TestedDatabase {
             disk,
             is_sealed: engine == Vault,
             hazard: None,
-            // A budget hides the mistakes of Quorate, so most databases have none.
+            // A PodDisruptionBudget would hide wrong evictions by Quorate, so most
+            // databases have none.
             has_budget: dice.permille(300),
             template: template.build(),
             nodes: Vec::new(),
@@ -330,7 +336,8 @@ impl StatelessApp {
         Some(budget(&self.name, &self.template, self.max_unavailable?))
     }
 
-    /// The first three apps may be displaced. Each of the others has a reason to stay.
+    /// Generates a stateless application. Repair may displace the pods of numbers 0 to 2. Each
+    /// later one has a reason why its pods must stay.
     fn new(number: u64, dice: &mut Dice) -> Self {
         let name = format!("web{number}");
         let mut template = sized(&name, dice.range(1, 3) * 500)
@@ -374,7 +381,7 @@ impl Engine {
     }
 }
 
-/// Two or three nodes in each zone. Most clusters have three zones.
+/// Generates two or three nodes for each zone. Most clusters have three zones.
 pub fn nodes(dice: &mut Dice) -> Vec<api::Node> {
     let zones = *dice.pick(&[2, 3, 3, 3, 3, 3, 3, 4]).unwrap_or(&3);
     let count = dice.range(2 * zones, 3 * zones);
@@ -427,7 +434,8 @@ fn fill_zones(
     for node in nodes {
         let name = &node.metadata.name;
         let zone = node.metadata.labels.get(ZONE).cloned().unwrap_or_default();
-        // Databases crowd the first zones, so that room in the others matters most.
+        // Databases crowd the first zones and need room in the third, so that zone is
+        // full more often.
         let chance = if &*zone == "zone-2" { 650 } else { 250 };
         let is_full = Dice::new(seed, &format!("full {zone}")).permille(chance);
 
@@ -470,7 +478,7 @@ fn pod_template(pod: &api::Pod) -> api::PodTemplate {
     api::PodTemplate { metadata, spec: pod.spec.clone() }
 }
 
-/// A budget without a status. It has the name of its workload.
+/// Builds a PodDisruptionBudget without a status. It has the name of its workload.
 fn budget(name: &Str, template: &api::Pod, max_unavailable: usize) -> api::PodDisruptionBudget {
     let mut budget =
         api::PodDisruptionBudget { metadata: metadata(name, template), ..Default::default() };

@@ -1,4 +1,5 @@
-//! The world of one run: API servers, processes, and what is under way between them, on one clock.
+//! The state and the event loop of one run: API servers, processes, and the messages between them,
+//! on one virtual clock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
@@ -36,12 +37,12 @@ use crate::sim::agenda::Agenda;
 use crate::sim::tables::stray_entry;
 use crate::sim::volumes::Storage;
 
-/// What a message takes on its way at least and at most, in microseconds.
+/// The shortest and the longest time that a message travels, in microseconds.
 pub(super) const TRAVEL_MICROS: (u64, u64) = (200, 4_000);
-/// What a process takes before it turns, in microseconds.
+/// The delay before a process takes a turn that is due, in microseconds.
 const TURN_MICROS: (u64, u64) = (50, 3_000);
 
-/// How schedulers are built.
+/// The configuration and the plugins from which each simulated process builds its scheduler.
 #[derive(Clone, Copy)]
 pub struct Setup<'a> {
     pub configuration: &'a EffectiveConfiguration,
@@ -61,65 +62,71 @@ pub struct World<'a> {
     pub(super) history: History,
     pub(super) replicas: Vec<ServerReplica>,
     pub(super) streams: BTreeMap<u64, Stream>,
-    /// Lists of which not all pages are read, by their token.
+    /// The revision and the remaining objects of each unfinished paginated list, by its
+    /// continue token.
     pub(super) lists: FxHashMap<Str, (u64, Vec<StoredObject>)>,
     pub(super) seats: Vec<Seat>,
     pub(super) checker: Checker,
     pub(super) injected: Injected,
-    /// Faults strike no more.
+    /// Whether the faults have ended.
     pub(super) healed: bool,
     pub(super) dice: WorldDice,
-    /// Until when lines of a kind are late, and by how much.
+    /// For each kind, until when its watch events are delayed, and by how much.
     pub(super) late: FxHashMap<Kind, (Instant, Duration)>,
-    /// So many starts of watches are answered with 410.
+    /// How many of the next requests for a watch are answered with 410.
     pub(super) refused_starts: u32,
-    /// Names that were given, so that each object has its own uid.
+    /// A counter from which unique uids, names and ids are made.
     pub(super) uids: u64,
-    /// Nodes whose state is not what it was at the start.
+    /// The nodes that are changed, down or deleted, and whose restoration has been scheduled.
     pub(super) away: BTreeSet<Str>,
-    /// How often processes have turned.
+    /// The total number of turns that processes have taken.
     pub(super) turns: u64,
-    /// What a webhook has said to calls: it says the same to each copy of them.
+    /// The webhook's verdict on each call. A duplicate of a call gets the same verdict.
     pub(super) verdicts: FxHashMap<(Who, EffectId), Admission>,
     pub(super) lease: LeaseObject,
-    /// The controller of volumes and the driver.
+    /// The model of the volume controller and the storage driver.
     pub(super) storage: Storage,
     pub(super) rival: Rival,
-    /// None if the configuration has none.
+    /// The simulated scheduler extender. None if the configuration has no extender.
     pub(super) extender: Option<ExtenderModel>,
-    /// The first difference in a replay. Only runs with an extender are replayed.
+    /// The first difference between a scheduler and the replay of its events (R3). Only runs with
+    /// an extender are replayed.
     pub(super) replay_difference: Arc<OnceLock<String>>,
-    /// The first entry of a table that the phase of its pod has forbidden.
+    /// Describes the first entry in a table of the scheduler that the phase of its pod
+    /// forbids (S27).
     pub(super) stray_entry: Option<String>,
     pub(super) observer: Observer,
     /// The phases in which a pod has been disturbed on purpose.
     pub(super) aimed: BTreeSet<PhaseName>,
-    /// Until then, pods may wait although they fit: see `let_pods_wait`.
+    /// Until this time, pods may stay pending although they fit: see `let_pods_wait`.
     pub(super) may_wait_until: Instant,
-    /// For the uid of each member of a move: when the phase Evicting was stored, and the target.
+    /// For the uid of each moved member: when its Move was stored with the phase `Evicting`, and
+    /// the target node.
     pub(super) evicting: BTreeMap<Str, (Instant, Str)>,
     under_way: Agenda<WorldEvent>,
     hash: Xxh3,
     trace: Option<Vec<String>>,
 }
 
-/// A place for a process: it may be empty for a while, or the process may stand still.
+/// The slot of one replica of Quorate. It is empty between the end of a process and its restart,
+/// and its process may be paused.
 pub(super) struct Seat {
     pub host: Option<ProcessHost>,
     pub incarnation: u32,
     /// When the last process died.
     pub died: Instant,
-    /// What came while the process stood still.
+    /// The events that have arrived while the process is paused. None if it is not paused.
     pub held: Option<Vec<WorldEvent>>,
-    /// When it turns next.
+    /// When the process takes its next turn.
     pub turn_at: Option<Instant>,
-    /// It stands still so long once it has decided something more, before anything leaves.
+    /// The length of a planned pause. It begins after the process's next decision, before the
+    /// calls are sent.
     pub pauses: Option<Duration>,
-    /// After so many more calls it is killed, or asked to stop.
+    /// After how many more calls the process ends, and whether it is killed or asked to stop.
     pub ends_after: Option<(u64, ProcessEnd)>,
 }
 
-/// How the end of a process begins.
+/// How a process is made to end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ProcessEnd {
     Killed,
@@ -130,7 +137,7 @@ pub(super) struct WorldDice {
     pub network: Dice,
     pub faults: Vec<Dice>,
     pub others: Dice,
-    /// Whether a pod gets a node while others are evicted for it.
+    /// Decides whether somebody else binds a pod while victims are evicted for it.
     pub evictions: Dice,
     pub workloads: Dice,
     pub drains: Dice,
@@ -207,7 +214,7 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// A hash of everything that was written, and of what was decided last.
+    /// Returns a hash of all writes, and of the decisions of the processes that run now.
     pub fn hash(&self) -> String {
         let mut hash = self.hash.clone();
         for host in self.seats.iter().filter_map(|seat| seat.host.as_ref()) {
@@ -216,7 +223,7 @@ impl<'a> World<'a> {
         format!("{:016x}", hash.digest())
     }
 
-    /// What happened, line by line, if it was to be told.
+    /// Takes the lines that describe what has happened. Empty unless tracing is on.
     pub fn trace(&mut self) -> Vec<String> {
         self.trace.take().unwrap_or_default()
     }
@@ -232,17 +239,18 @@ impl<'a> World<'a> {
         self.under_way.push(at, what);
     }
 
-    /// When a message that leaves now arrives.
+    /// Returns a random arrival time for a message that is sent now.
     pub(super) fn arrival(&mut self) -> Instant {
         self.now.plus(self.dice.network.micros(TRAVEL_MICROS.0, TRAVEL_MICROS.1))
     }
 
-    /// Whether a fault strikes at a message.
+    /// Decides at random whether a fault hits a message, at the rate of this run's plan.
     pub(super) fn strikes(&mut self, fault: Fault) -> bool {
         self.strikes_at(fault, self.plan.permille)
     }
 
-    /// Whether a fault strikes that hits so many messages in a thousand.
+    /// Decides whether a fault occurs, with a probability of `permille` in a thousand. Always false
+    /// if the run lacks this fault or the faults have ended.
     pub(super) fn strikes_at(&mut self, fault: Fault, permille: u64) -> bool {
         let may = !self.healed && self.plan.faults.contains(fault);
         may && self.dice.faults[fault as usize].permille(permille)
@@ -252,13 +260,13 @@ impl<'a> World<'a> {
         &mut self.dice.faults[fault as usize]
     }
 
-    /// A fault has struck.
+    /// Counts a fault that has occurred, and adds it to the trace.
     pub(super) fn inject(&mut self, fault: Fault, text: impl FnOnce() -> String) {
         self.injected.count(fault);
         self.tell(|| format!("FAULT {}: {}", fault.name(), text()));
     }
 
-    /// Writes an object. `post` is the binding that does it.
+    /// Stores an object. `post` is the binding that causes this write, if any.
     pub(super) fn write(&mut self, by: Writer, object: StoredObject, post: Option<PostId>) {
         let write = self.history.put(by, object).clone();
         self.written(&write, post);
@@ -320,7 +328,7 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// Starts a process on an empty seat.
+    /// Starts a new process in a replica's slot, if the slot is empty.
     pub(super) fn start(&mut self, seat: usize) -> Result<(), ProfileError> {
         let seed = self.plan.seed;
         let now = self.now;
@@ -370,7 +378,8 @@ impl<'a> World<'a> {
         SkewedClock::new(now, own, dice.range(least, most))
     }
 
-    /// The process on a seat turns at `at` or a little later, unless it turns before that.
+    /// Schedules a turn of a process for shortly after `at`, unless an earlier turn is
+    /// already scheduled.
     pub(super) fn turn_by(&mut self, seat: usize, at: Instant) {
         let at = at.max(self.now).plus(self.dice.network.micros(TURN_MICROS.0, TURN_MICROS.1));
         let Some(place) = self.seats.get_mut(seat) else { return };
@@ -383,7 +392,7 @@ impl<'a> World<'a> {
     fn turn(&mut self, seat: usize) {
         let now = self.now;
         let Some(place) = self.seats.get_mut(seat) else { return };
-        // A turn that was moved forward has been had already.
+        // Ignore the event of a turn that was rescheduled to an earlier time and has already run.
         if place.turn_at.is_none_or(|at| at > now) {
             return;
         }
@@ -404,7 +413,8 @@ impl<'a> World<'a> {
             delivered.into_iter().for_each(|kind| mirror.told(kind));
         }
         self.checker.note_choices(seat, host.process.scheduler().cache());
-        // A process that stops still takes in events, but its scheduler has no more turns.
+        // Skip a process that is stopping: it still receives events, but its scheduler no longer
+        // runs to update its tables.
         if self.stray_entry.is_none() && host.stops_since.is_none() {
             self.stray_entry = stray_entry(host.process.scheduler(), own);
         }
@@ -431,13 +441,14 @@ impl<'a> World<'a> {
         self.turn_by(seat, wake);
     }
 
-    /// Where the process runs, if it is still the same one.
+    /// Returns the host of a process, or None if that process has ended or was
+    /// replaced by a restart.
     pub(super) fn host(&mut self, who: Who) -> Option<&mut ProcessHost> {
         let host = self.seats.get_mut(who.seat)?.host.as_mut()?;
         (host.incarnation == who.incarnation).then_some(host)
     }
 
-    /// The pod as it stands now.
+    /// Returns the current state of a pod in the API server.
     pub(super) fn pod(&self, key: &PodKey) -> Option<&api::Pod> {
         self.history.pods.get(key).map(|pod| &**pod)
     }

@@ -8,11 +8,11 @@ use crate::faults::history::{StoredObject, StoredWrite};
 use crate::faults::tenant::is_neighbour;
 use crate::model::{Instant, PodKey};
 
-/// So many times what they take without the tenant others may take beside it, and so much more.
+/// With the tenant, other pods may wait `TIMES_MAX` times as long as without it, plus `MORE_MAX`.
 const TIMES_MAX: u32 = 2;
 const MORE_MAX: Duration = Duration::from_secs(1);
 
-/// How long the pods of others wait for their binding.
+/// How long the pods that do not belong to the tenant wait for their binding.
 #[derive(Clone, Debug, Default)]
 pub struct BindingDelays {
     came: BTreeMap<PodKey, Instant>,
@@ -34,8 +34,8 @@ impl BindingDelays {
         }
     }
 
-    /// Compares these with the delays of the same pods without the tenant. No message takes the
-    /// same time twice, so that the slowest of those counts.
+    /// Checks T1 by comparing these delays with those of a run without the tenant. Message times
+    /// differ between the runs, so the baseline is the slowest pod of the run without the tenant.
     pub fn broken_beside(&self, without: &Self) -> Option<Broken> {
         let usual = without.took.values().max().copied().unwrap_or_default();
         let most = usual * TIMES_MAX + MORE_MAX;

@@ -15,7 +15,8 @@ use crate::faults::scene::{Scene, is_node_ready, is_up};
 use crate::faults::workloads::{Disk, TestedDatabase, Workloads};
 use crate::model::{PodKey, Str};
 
-/// What repair still has to do in this cluster, as the promise that would be broken without it.
+/// Returns the violation of L7 or L8 that the cluster would show if repair did nothing more.
+/// Returns None if repair is finished.
 pub fn unfinished_repair(
     workloads: &Workloads,
     history: &History,
@@ -29,7 +30,7 @@ pub fn unfinished_repair(
         let text = format!("the move of {} stays {:?}", plan.spec.pod, plan.status.phase);
         return broken("L7", text, &plan.spec.pod);
     }
-    // An anchor asks for no room, and stays beside a member.
+    // An anchor requests no resources, and may stay on a node as long as a member is there.
     let has_member = |node| {
         history
             .pods
@@ -74,7 +75,8 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    /// A member, and the description of a node that solves the problem of the database.
+    /// Finds a member and a node to which it could go so that its database survives the loss of any
+    /// zone. Returns the member and a description of the node.
     fn easy_repair(&self, database: &TestedDatabase) -> Option<(&'a api::Pod, String)> {
         let members: Vec<&api::Pod> = self.history.siblings(&database.template).collect();
         let down = members.iter().filter(|pod| !is_up(pod, &self.history.nodes));
@@ -108,7 +110,7 @@ impl<'a> Search<'a> {
             return (!self.is_contested(&self.scene, member, node)).then(|| node.to_string());
         }
 
-        // A pending pod of another scheduler could take the room each time that it is made.
+        // A pending stateless pod could take the room each time that an eviction frees it.
         let mut pending = self.history.pods.values().filter(|pod| pod.spec.node_name.is_empty());
         if pending.any(|pod| self.workloads.app_of(pod).is_some()) {
             return None;
@@ -122,7 +124,7 @@ impl<'a> Search<'a> {
             let mut others = self.history.nodes.keys().filter(|other| other.name != *node);
 
             self.workloads.app_of(pod).is_some_and(|app| app.max_unavailable.is_none())
-                // Its replacement would come back if the node had room for both.
+                // If the node had room for the pod twice, its replacement could return there.
                 && self.scene.refuses(pod, node).is_some()
                 && must_stay(pod, member.priority()).is_none()
                 && without.refuses(member, node).is_none()
@@ -132,8 +134,8 @@ impl<'a> Search<'a> {
         Some(format!("{node} in place of {}", displaced.metadata.name))
     }
 
-    /// Whether Quorate may keep the room on a node for another pending pod, which waits for a
-    /// volume or a gate.
+    /// Whether Quorate may be keeping the room on a node for another pending pod of the same or a
+    /// higher priority, for example one that waits for a volume or a scheduling gate.
     fn is_contested(&self, scene: &Scene<'_>, member: &api::Pod, node: &Str) -> bool {
         self.history.pods.values().any(|pod| {
             pod.spec.node_name.is_empty()

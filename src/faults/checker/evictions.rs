@@ -1,4 +1,4 @@
-//! S14: whom a process may evict.
+//! S14: checks which pods a process evicts.
 
 use super::{Checker, PostId, holds};
 use crate::api;
@@ -8,7 +8,8 @@ use crate::faults::scene::{PodOnNode, Scene};
 use crate::model::{PodKey, Str};
 
 impl Checker {
-    /// A victim is still there, and a pod with a higher priority waits for its room and can use it.
+    /// Checks that a victim still exists and is not terminating, and that a pod with a higher
+    /// priority waits for the victim's room and can use it.
     pub(super) fn check_eviction(
         &mut self,
         process: usize,
@@ -53,7 +54,7 @@ impl Checker {
         }
         let has_room = |pod: &&api::Pod| {
             let mut placed = self.placed(process, &pod.metadata.uid, mirror, history);
-            // The old place of a moving member is held for it.
+            // A member that is moving away keeps its room on the old node, so count it there.
             let moves = history.moves.values().filter(|plan| plan.status.phase.is_active());
             let moving = moves.filter(|plan| plan.spec.from == *node);
             let members = moving.filter_map(|plan| mirror.pods.get(&plan.pod()));
@@ -80,7 +81,8 @@ impl Checker {
         self.report("S14", text, &about.each_ref().map(|name| &**name));
     }
 
-    /// Why the pod does not fit on the node, even if all pods of lower priority leave it.
+    /// Why the pod does not fit on the node, even if all pods of lower priority leave it. Returns
+    /// None if the pod would fit.
     fn obstacle(
         &self,
         process: usize,

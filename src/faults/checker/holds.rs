@@ -1,5 +1,5 @@
-//! S20 and S21: preemption gives up before it fights, and holds never run. Holds also show where
-//! a process has placed a pod before it writes anything about that pod.
+//! S20 and S21: preemption for one pod does not repeat without end, and holds never run. This
+//! module also records where a process has placed a pod before it writes anything about that pod.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,8 +13,9 @@ use crate::faults::mirror::Mirror;
 use crate::faults::pods::is_hold;
 use crate::model::{Instant, PodKey, Str};
 
-/// How often a process may begin to preempt for one pod in `ROUNDS_WITHIN`. It gives up after three
-/// rounds. The victims of two more may leave only later, because their deletion got no answer.
+/// How often a process may begin to preempt for one pod in `ROUNDS_WITHIN`. Quorate gives up
+/// after three rounds. The victims of two more rounds may leave late, because their deletion
+/// got no answer.
 const ROUNDS_MAX: usize = 5;
 const ROUNDS_WITHIN: Duration = Duration::from_secs(25 * 60);
 const HOLDS_MAX: usize = 384;
@@ -22,13 +23,14 @@ const HOLDS_MAX: usize = 384;
 /// What the checker remembers about preemption, by process and by the uid of the pending pod.
 #[derive(Debug, Default)]
 pub struct PreemptionRecord {
-    /// The pods that have been nominated, and have had no victim since.
+    /// The pods that have been nominated, and for which no victim has been evicted since.
     nominated: BTreeSet<(usize, Str)>,
-    /// When the first victim of each round left.
+    /// When the first victim of each round of preemption was deleted.
     rounds: BTreeMap<(usize, Str), Vec<Instant>>,
     /// The old node of each restarted member whose hold was denied, by the uid of its new pod.
     denied_restarts: BTreeMap<Str, Str>,
-    /// Those of these pods whose room a process still kept, before and after its last turn.
+    /// For each process, the pods in `denied_restarts` whose room it still kept, before and after
+    /// its last turn.
     kept: BTreeMap<usize, [Vec<Str>; 2]>,
 }
 
@@ -37,7 +39,8 @@ impl PreemptionRecord {
         self.nominated.insert((process, uid.clone()));
     }
 
-    /// Whether a restarted member whose hold was denied still has its room on a node before `pod`.
+    /// Whether the process still keeps `pod` out of the room on `node` that belongs to a restarted
+    /// member whose hold was denied.
     pub(super) fn keeps_room(&self, process: usize, member: &Pod, node: &Str, pod: &Pod) -> bool {
         let mut kept = self.kept.get(&process).into_iter().flatten().flatten();
         member.spec.node_name.is_empty()
@@ -47,7 +50,8 @@ impl PreemptionRecord {
             && kept.any(|uid| *uid == member.metadata.uid)
     }
 
-    /// A denied hold has no pod, so only the cache of its process shows when the hold ends.
+    /// Records the restarted members whose room the process still keeps. A denied hold has no pod,
+    /// so only the cache of the process shows when the hold ends.
     fn note_kept(&mut self, process: usize, cache: &Cache) {
         let kept = self.denied_restarts.iter().filter(|(uid, node)| {
             let mut held = cache.snapshot.nominated_for(node);
@@ -57,7 +61,8 @@ impl PreemptionRecord {
         *before = std::mem::replace(after, kept.map(|(uid, _)| uid.clone()).collect());
     }
 
-    /// A new process knows nothing of earlier rounds.
+    /// Forgets the records of a restarted process, which knows nothing of earlier rounds
+    /// of preemption.
     pub(super) fn restarts(&mut self, process: usize) {
         self.rounds.retain(|(other, _), _| *other != process);
         self.kept.remove(&process);
@@ -65,8 +70,9 @@ impl PreemptionRecord {
 }
 
 impl Checker {
-    /// Notes the nodes that a process has chosen for its pending pods by the end of a turn. A pod
-    /// that waits for its hold counts for its siblings, although nothing is written about it yet.
+    /// Notes the nodes that a process has chosen for its pending pods by the end of a turn. While a
+    /// pod waits for its hold, the scheduler already counts it on its node when it places the pod's
+    /// siblings, although nothing is written about the pod yet.
     pub fn note_choices(&mut self, process: usize, cache: &Cache) {
         let Some(mirror) = self.mirrors.get(&process) else { return };
         let chosen =
@@ -79,7 +85,8 @@ impl Checker {
         self.preemption.note_kept(process, cache);
     }
 
-    /// Quorate keeps its own pods out of a restarting member's room, even if no hold may show that.
+    /// Records that the API server has denied the hold of a restarting member. Quorate still keeps
+    /// its own pods out of that member's room.
     pub(in crate::faults) fn note_denied_restart(&mut self, room: &HeldRoom, history: &History) {
         if room.purpose == Purpose::Restart
             && let Some(pod) = history.pods.get(&room.member)
@@ -88,7 +95,8 @@ impl Checker {
         }
     }
 
-    /// The nodes that a process had chosen for pods during its last turn, or has held for them.
+    /// The pairs of pod and node that a process had chosen during its last turn, or for which
+    /// it sees a hold.
     pub(super) fn held_places<'a>(
         &'a self,
         process: usize,
@@ -101,8 +109,9 @@ impl Checker {
         chosen.map(|(key, node)| (key.clone(), node)).chain(shown).collect()
     }
 
-    /// A process has preempted a pod. It counts only if one pod alone waits for its room. `now` is
-    /// on the clock of the process, which cannot tell that it has jumped.
+    /// S20: counts the rounds of preemption when a process deletes a victim. A victim is counted
+    /// only if exactly one pod waits for its room. `now` is on the clock of the process, because
+    /// the process cannot notice that its clock has jumped.
     pub fn preempted(&mut self, process: usize, key: &PodKey, history: &History, now: Instant) {
         let Some(victim) = history.pods.get(key) else { return };
         let waiting = history.pods.values().filter(|pod| {
@@ -168,7 +177,7 @@ mod tests {
         assert!(record.keeps_room(0, &member, &node, &preemptor));
         assert!(!record.keeps_room(1, &member, &node, &preemptor));
 
-        // The hold still counts for the turn in which it ends.
+        // The room still counts as kept during the turn in which the hold ends.
         cache.snapshot.withdraw_nomination("hold");
         for expected in [true, false] {
             record.note_kept(0, &cache);

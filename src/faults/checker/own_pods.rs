@@ -1,4 +1,4 @@
-//! S23 and S24: holds, placeholders and anchors cost others no more than their members need.
+//! S23 and S24: holds, placeholders and anchors keep only room and nodes that their members need.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,30 +12,32 @@ use crate::faults::pods::{FOREIGN, OURS, is_placeholder};
 use crate::faults::scene::{ResourceSum, holds, is_ready};
 use crate::model::{PodKey, Str};
 
-/// How often in a row a hold may be renewed that has lost its use a moment before.
+/// How often in a row a useless hold may be renewed. It may have become useless just before.
 const RENEWALS_MAX: u32 = 1;
-/// The same if its member has no pod: for one minute.
+/// How often in a row a hold may be renewed while its member has no pod. This lasts about a minute.
 const RENEWALS_WITHOUT_MEMBER_MAX: u32 = 13;
 
 #[derive(Debug, Default)]
 pub struct OwnPodRecord {
-    /// How often in a row a process has renewed a hold with this flaw.
+    /// For each process and hold, the hold's current flaw, and how often in a row it was
+    /// renewed with it.
     renewals: BTreeMap<(usize, PodKey), (&'static str, u32)>,
     /// For each member, the nodes that all processes knew when it got its first placeholder.
     old_nodes: BTreeMap<Str, BTreeSet<Str>>,
-    /// A node that returns under one of these names is a new one.
+    /// The names of deleted nodes. A node that returns under one of these names counts as new.
     deleted_nodes: BTreeSet<Str>,
 }
 
 impl OwnPodRecord {
-    /// A new process starts the time limits again.
+    /// Resets the counts of renewals, because a restarted process starts its time limits again.
     pub(super) fn restarts(&mut self, process: usize) {
         self.renewals.retain(|(other, _), _| *other != process);
     }
 }
 
 impl Checker {
-    /// A process renews a hold, as it does every few seconds while the hold keeps room.
+    /// S23: checks that a useless hold is not renewed too often. A process renews a hold every few
+    /// seconds while the hold keeps room.
     pub(super) fn check_renewal(&mut self, process: usize, key: &PodKey) {
         let id = (process, key.clone());
         let earlier = self.own_pods.renewals.remove(&id);
@@ -49,7 +51,7 @@ impl Checker {
         }
     }
 
-    /// Judges a new placeholder or anchor.
+    /// S24: checks a newly created placeholder or anchor. Also records deleted nodes.
     pub(super) fn check_node_request(&mut self, write: &StoredWrite, history: &History) {
         if write.kind == api::Kind::Node && write.new.is_none() {
             self.own_pods.deleted_nodes.insert(write.key.name.clone());
@@ -117,14 +119,15 @@ fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<(&'static str, u32)> {
         };
         return (!pods().any(is_awaited)).then_some(("has no member", RENEWALS_WITHOUT_MEMBER_MAX));
     };
-    // The member may preempt pods of lower priority, and repair may displace those of its own.
+    // The member may preempt pods of lower priority, and repair may displace pods of equal
+    // priority. So only pods of higher priority are sure to stay.
     let staying = on_node().filter(|pod| !is_leaving(pod) && pod.priority() > member.priority());
     let taken = staying.map(ResourceSum::of_pod).fold(ResourceSum::of_pod(hold), ResourceSum::plus);
     (!taken.fits(offered)).then_some(("keeps room in which its member does not fit", RENEWALS_MAX))
 }
 
-/// Whether a pod with the priority of the hold could gain room on the node by preempting. All pods
-/// count that the process may have promised this node to.
+/// Whether a pod with the priority of the hold could gain room on the node by preempting. Every pod
+/// that the process may have assigned to this node is counted as taking room there.
 fn invites_preemption(hold: &api::Pod, node: &Str, offered: ResourceSum, mirror: &Mirror) -> bool {
     let pods = || mirror.pods.values().map(|pod| &**pod).filter(|pod| holds(pod));
     let is_lower = |pod: &api::Pod| pod.priority() < hold.priority();

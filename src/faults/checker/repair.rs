@@ -1,8 +1,8 @@
 //! S15 to S19: what Quorate may do to databases, and to the pods that make room for them.
 //!
-//! A decision is judged by what its process has been told. Its effect is judged again when the call
-//! arrives: a member that has crashed since is not the fault of Quorate, but a member that any of
-//! its processes has removed always is.
+//! A decision is judged by the data that its process has received. Its effect is judged again when
+//! the call arrives. A member that has crashed in between is not the fault of Quorate, but a member
+//! that any process of Quorate has removed always is.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,12 +24,12 @@ const LATE_MOVES_MAX: u32 = 4;
 /// What the checker remembers about repair.
 #[derive(Debug, Default)]
 pub struct RepairRecord {
-    /// None in a run without repair.
+    /// The databases and stateless applications of the run. None if the cluster has none.
     pub workloads: Option<Arc<Workloads>>,
     pub counts: RepairCounts,
     /// How often a Move was written, a placeholder was created, or a pod of a workload changed.
     pub changes: u64,
-    /// The faults have ended.
+    /// Whether the faults have ended.
     pub is_healed: bool,
     /// The members that Quorate has removed, and whose replacement has not been ready yet.
     removed: BTreeMap<PodKey, Removal>,
@@ -39,7 +39,8 @@ pub struct RepairRecord {
     known_down: BTreeMap<Str, BTreeSet<PodKey>>,
     /// The uids of the pods whose eviction a stored Move has announced, with that Move.
     announced: BTreeMap<Str, Arc<api::Move>>,
-    /// The target of each move that a process has begun, until its end is stored.
+    /// The target node of each move that a process has begun. An entry stays until the end of the
+    /// Move is stored.
     targets: BTreeMap<PodKey, Str>,
     /// How many moves have started for each member since the faults ended.
     late_moves: BTreeMap<PodKey, u32>,
@@ -51,11 +52,11 @@ enum Removal {
     Preempted,
 }
 
-/// A promise and how it is broken.
+/// The result of a check. An error has the id of the broken promise and a description.
 type Verdict = Result<(), (&'static str, String)>;
 
 impl Checker {
-    /// A process decides on a call of repair.
+    /// Checks a call of repair at the moment when a process decides on it.
     pub(super) fn check_repair(&mut self, process: usize, op: &RepairOp) {
         let Some(mirror) = self.mirrors.get(&process) else { return };
         let (key, verdict) = match op {
@@ -71,14 +72,14 @@ impl Checker {
         self.judge(&key, verdict);
     }
 
-    /// A process decides to delete the victim of a preemption.
+    /// Checks the decision of a process to delete the victim of a preemption.
     pub(super) fn check_preemption(&mut self, process: usize, key: &PodKey) {
         let Some(mirror) = self.mirrors.get(&process) else { return };
         let verdict = self.repair.preempts(mirror, key);
         self.judge(key, verdict);
     }
 
-    /// A call of Quorate is about to remove a pod.
+    /// Checks an eviction or a deletion by Quorate just before the API server carries it out.
     pub fn removes(&mut self, op: &Op, key: &PodKey, history: &History) {
         let is_move = matches!(op, Op::Repair(_));
         let removal = if is_move { Removal::Moved } else { Removal::Preempted };
@@ -129,7 +130,7 @@ impl RepairRecord {
         self.targets.values().any(|target| target == node)
     }
 
-    /// Judges the plan of a new move.
+    /// Checks that a new move may start, given what its process knows.
     fn starts(&self, mirror: &Mirror, plan: &api::Move) -> Verdict {
         if let Some(zone) = failed_zone(mirror) {
             return Err(("S16", format!("gets a move while all nodes of {zone} are not ready")));
@@ -150,7 +151,7 @@ impl RepairRecord {
             return Err(("S18", text));
         }
 
-        // The member and the pods that are being deleted will leave their room to others.
+        // The member and the terminating pods will leave, so their room counts as free.
         let mut scene = Scene::of(&mirror.nodes, &mirror.pods);
         scene.placed.retain(|placed| {
             let meta = &placed.pod.metadata;
@@ -167,7 +168,7 @@ impl RepairRecord {
         Ok(())
     }
 
-    /// Judges the decision to evict a member or a stateless pod.
+    /// Checks the decision to evict a member or a stateless pod.
     fn evicts(&self, mirror: &Mirror, key: &PodKey, uid: &Str) -> Verdict {
         let workloads = self.workloads.clone().unwrap_or_default();
         let Some(plan) = self.announced.get(uid) else {
@@ -205,7 +206,8 @@ impl RepairRecord {
         }
     }
 
-    /// Judges the decision to preempt a pod, if it is a member.
+    /// Checks that the decision to preempt a member does not stop its database. Other
+    /// pods always pass.
     fn preempts(&mut self, mirror: &Mirror, key: &PodKey) -> Verdict {
         let workloads = self.workloads.clone().unwrap_or_default();
         let Some(pod) = mirror.pods.get(key) else { return Ok(()) };
@@ -219,7 +221,7 @@ impl RepairRecord {
         Ok(())
     }
 
-    /// Judges the removal of a pod at the moment when it happens.
+    /// Checks the removal of a pod against the real state of the cluster at that moment.
     fn removes(&mut self, removal: Removal, key: &PodKey, history: &History) -> Verdict {
         let workloads = self.workloads.clone().unwrap_or_default();
         let Some(pod) = history.pods.get(key) else { return Ok(()) };
@@ -264,7 +266,7 @@ impl RepairRecord {
         }
     }
 
-    /// Notes a write of a Move that had the phase `old`.
+    /// Records a write of a Move whose previous phase was `old`, and checks S19.
     fn stores(&mut self, old: Option<MovePhase>, plan: &Arc<api::Move>) -> Verdict {
         let phase = plan.status.phase;
         self.changes += 1;
@@ -346,7 +348,7 @@ fn down_members(
     others.filter(|key| !pods.get(key).is_some_and(|pod| is_up(pod, nodes))).collect()
 }
 
-/// A zone of several nodes, none of which is ready.
+/// Returns a zone that has several nodes, none of which is ready.
 fn failed_zone(mirror: &Mirror) -> Option<&Str> {
     let mut zones: BTreeMap<&Str, Vec<bool>> = BTreeMap::new();
     for node in mirror.nodes.values() {
@@ -357,7 +359,7 @@ fn failed_zone(mirror: &Mirror) -> Option<&Str> {
     failed.next().map(|(zone, _)| zone)
 }
 
-/// "a is", or "a and b are".
+/// Joins the names and adds a verb, for example "a is" or "a and b are".
 fn list(members: &BTreeSet<PodKey>) -> String {
     let names: Vec<&str> = members.iter().map(|key| &*key.name).collect();
     format!("{} {}", names.join(" and "), if names.len() == 1 { "is" } else { "are" })
@@ -377,7 +379,7 @@ mod tests {
         IsReady(usize),
         /// A process that knows the current state decides to preempt the member.
         Decided(usize),
-        /// The call arrives.
+        /// The call that deletes the member arrives at the API server.
         Removed(usize),
     }
 

@@ -1,4 +1,4 @@
-//! What the scheduler promises about claims while it makes them ready.
+//! S12 and S13: checks the nodes that the scheduler selects for claims.
 
 use super::{Checker, Wanted};
 use crate::faults::claims;
@@ -13,8 +13,8 @@ impl Checker {
         self.check_elsewhere(sent.process, claim, node, history);
     }
 
-    /// A claim is promised only to a node where its driver says that there is room, also if the
-    /// promise is repeated.
+    /// S13: checks that a claim is assigned only to a node for which its driver reports enough
+    /// storage. This also applies if the write is repeated.
     fn check_room(&mut self, sent: Wanted<'_>, key: &PodKey, node: &Str) {
         let Some(mirror) = self.mirrors.get(&sent.process) else { return };
         let claim = mirror.claims.get(key);
@@ -28,8 +28,9 @@ impl Checker {
         }
     }
 
-    /// While a binding to another node may land, a claim must not be promised to this one.
-    /// That an earlier leader sends none after a pause is checked by S6.
+    /// S12: checks that a claim is not assigned to this node while a binding of its pod to another
+    /// node can still succeed. Unsent bindings of an earlier leader are ignored: S6 checks that it
+    /// sends none after a pause.
     fn check_elsewhere(&mut self, process: usize, claim: &PodKey, node: &Str, history: &History) {
         let mut elsewhere = self.posts.iter().filter(|post| {
             let pod = history.pods.get(&post.key);

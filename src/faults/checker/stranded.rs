@@ -1,7 +1,9 @@
-//! S25: the other scheduler does not strand a member on a volume that Quorate has ordered.
+//! S25: the other scheduler does not strand a member on a volume that Quorate has ordered. A member
+//! is stranded if it fits on no node that reaches its new volume.
 //!
-//! That a pod with a new volume finds no room is not enough: its node may have shrunk, or a more
-//! important pod may have come. So each order remembers what its process counted on the node.
+//! A stranded pod alone does not prove a violation: its node may have shrunk, or a more
+//! important pod may have come. So each order for a volume records which pods its process
+//! counted on the node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,9 +20,9 @@ use crate::model::{PodKey, Str};
 /// The volumes that Quorate has ordered for pods that are still pending.
 #[derive(Debug, Default)]
 pub struct OrderRecord {
-    /// Whether Quorate runs with `--hold-namespace=`.
+    /// Whether Quorate runs with an empty `--hold-namespace=`, which turns holds off.
     pub is_without_holds: bool,
-    /// By the name of the claim.
+    /// The orders for volumes, by the name of the claim.
     open: BTreeMap<PodKey, VolumeOrder>,
     /// The members for which the API server has refused a hold.
     refused: BTreeSet<PodKey>,
@@ -36,11 +38,12 @@ struct VolumeOrder {
     node: Str,
     /// The uids of the pods that the process knew to be on the node, or on their way to it.
     known: BTreeSet<Str>,
-    /// What it knew the node to offer.
+    /// The allocatable resources of the node, as the process knew them.
     offered: ResourceSum,
-    /// Whether it knew that the room was gone.
+    /// Whether the process knew that the pod no longer fitted on the node.
     was_full: bool,
-    /// The uids of the pods that came later, and left the member its room. No hold keeps them out.
+    /// The uids of the pods that were bound to the node later, while the member still fitted beside
+    /// them. A hold does not keep such pods out.
     harmless: BTreeSet<Str>,
 }
 
@@ -53,7 +56,8 @@ impl OrderRecord {
         self.late.insert(uid.clone());
     }
 
-    /// Whether this is a rival's pod that Quorate could have kept out, or have seen in time.
+    /// Whether `rival` is a pod of the other scheduler that Quorate could have kept off the node,
+    /// or could have seen before it ordered the volume.
     fn is_avoidable(&self, order: &VolumeOrder, member: &api::Pod, rival: &api::Pod) -> bool {
         let uid = &rival.metadata.uid;
         if rival.spec.scheduler_name != FOREIGN || order.harmless.contains(uid) {
@@ -66,8 +70,9 @@ impl OrderRecord {
         can_hold && rival.priority() <= member.priority() && !self.late.contains(uid)
     }
 
-    /// Whether the member would not fit even without the pods that Quorate has to answer for. Once
-    /// it has its volume, its hold then ends, and others may take what is left of the room.
+    /// Whether the member would not fit even without the pods that Quorate could have avoided. In
+    /// that case, the member's hold ends once it has its volume, and other pods may take the
+    /// remaining room.
     fn is_lost_anyway(
         &self,
         order: &VolumeOrder,
@@ -83,7 +88,8 @@ impl OrderRecord {
         node.is_some_and(|node| !needed.fits(ResourceSum::of_node(node)))
     }
 
-    /// The pods of the other scheduler that strand the member, and that Quorate has to answer for.
+    /// The names of the other scheduler's pods that strand the member and that Quorate could have
+    /// avoided. Returns None unless such pods strand the member.
     fn takers(
         &self,
         order: &VolumeOrder,
@@ -117,7 +123,8 @@ impl OrderRecord {
 }
 
 impl Checker {
-    /// A process decides to select a node for a claim, or to give it a volume.
+    /// Records an order for a volume when a process decides to select a node for a claim, or to
+    /// bind a volume to the claim.
     pub(super) fn note_order(&mut self, process: usize, write: &Write, history: &History) {
         let (Write::SelectNode { claim, .. } | Write::BindVolume { claim, .. }) = write;
         if may_land(write, history)
@@ -127,7 +134,8 @@ impl Checker {
         }
     }
 
-    /// A pod can become stranded when its claim is bound, or when another pod gets a node.
+    /// Checks S25 after a write. A pod can become stranded when its claim is bound, or when another
+    /// pod gets a node.
     pub(super) fn check_stranded(&mut self, write: &StoredWrite, history: &History) {
         match (&write.old, &write.new) {
             (_, Some(StoredObject::Claim(_))) => {}
@@ -136,7 +144,8 @@ impl Checker {
             {
                 self.orders.open.values_mut().for_each(|order| order.note_arrival(new, history));
             }
-            // A hold outlasts its node only for a while.
+            // Orders on a deleted node are excused, because a hold outlasts its node
+            // only for a while.
             (Some(StoredObject::Node(old)), None) => {
                 self.orders.open.retain(|_, order| order.node != old.metadata.name);
                 return;
@@ -150,7 +159,8 @@ impl Checker {
         open.retain(|claim, order| {
             order.pending_pod(history).is_some_and(|member| {
                 let is_lost = |nodes, pods| self.orders.is_lost_anyway(order, member, nodes, pods);
-                // The process may still count a pod that has left again.
+                // The process may still count a pod that has already left the node, so
+                // check its view too.
                 let known = self.mirrors.get(&order.process);
                 let seems_lost = known.is_some_and(|known| is_lost(&known.nodes, &known.pods));
                 !has_volume(claim) || !(is_lost(&history.nodes, &history.pods) || seems_lost)
@@ -223,7 +233,8 @@ impl VolumeOrder {
     }
 }
 
-/// Whether the object still has the version that the write demands. A repeated write has not.
+/// Whether the object still has the version that the write requires. This is false for the
+/// repetition of a write that has succeeded.
 fn may_land(write: &Write, history: &History) -> bool {
     let (meta, version) = match write {
         Write::SelectNode { claim, resource_version, .. } => {

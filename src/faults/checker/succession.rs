@@ -1,4 +1,4 @@
-//! S7: what one leader owes to the next.
+//! S7: checks that no binding is unknown or in doubt when the leader changes.
 
 use super::{Checker, Post, PostId, holds};
 use crate::api;
@@ -7,7 +7,7 @@ use crate::model::PodKey;
 use crate::scheduler::EffectId;
 
 impl Checker {
-    /// A leader must know what those before it have bound.
+    /// Checks that a leader that binds a pod knows all bindings of the previous leaders.
     pub(super) fn check_succession(&mut self, process: usize, key: &PodKey, history: &History) {
         if self.candidates.is_empty() {
             return;
@@ -27,8 +27,9 @@ impl Checker {
         }
     }
 
-    /// A process releases its lease, and another one may lead at once. No binding of this process
-    /// may still be carried out, and the process must know the outcome of each one.
+    /// Checks a process when it releases its lease, after which another process may lead at once.
+    /// No binding of this process may still be able to succeed, and the process must know the
+    /// outcome of each one.
     pub fn released(&mut self, process: usize, history: &History) {
         let mut posts = self.posts.iter().filter(|post| post.process == process && post.left);
         let late = posts.find(|post| post.may_land(history));

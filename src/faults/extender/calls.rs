@@ -1,4 +1,5 @@
-//! The questions of the simulated processes, and the check that they obey the answers.
+//! Answers the requests of simulated processes to the extender, and checks that the processes
+//! obey the answers.
 
 use crate::faults::events::{Who, WorldEvent};
 use crate::faults::pods::is_hold;
@@ -6,13 +7,14 @@ use crate::faults::world::World;
 use crate::model::Str;
 use crate::scheduler::{EffectId, Op, Outcome, Reply};
 
-/// Of a thousand questions, so many fail, and so many get a slow answer.
+/// Of a thousand requests to the extender, how many fail, and also how many get a slow answer.
 const TROUBLE_PERMILLE: u64 = 100;
-/// Of a thousand questions, so many are the last of their leader.
+/// Of a thousand requests to the extender, how many pause the leader until it has lost its lease.
 const LAST_PERMILLE: u64 = 10;
 
 impl World<'_> {
-    /// A question leaves its process.
+    /// Schedules the extender's answer to a request that a process sends. The answer can be
+    /// slow or an error.
     pub(in crate::faults) fn consult(&mut self, who: Who, id: EffectId, uid: &Str, nodes: &[Str]) {
         let is_healed = self.healed;
         let Some(model) = &mut self.extender else { return };
@@ -42,13 +44,14 @@ impl World<'_> {
         self.tell(|| format!("the extender says of {uid}: {:?}", reply.extenders));
         self.push(at, WorldEvent::Answer(who, Box::new(reply), false));
         if is_last {
-            // The process stands still for longer than its lease, and reads the answer afterwards.
+            // The process pauses for longer than its lease lasts, and reads the answer afterwards.
             self.seats[who.seat].held.get_or_insert_default();
             self.push(resumes, WorldEvent::Resume(who.seat));
         }
     }
 
-    /// S26. Each preemption and each new volume begins with a nomination.
+    /// S26: checks that a pod is bound or nominated only to a node that the extender has accepted.
+    /// This covers preemptions and new volumes too, because each begins with a nomination.
     pub(in crate::faults) fn check_accepted(&mut self, who: Who, op: &Op) {
         let Some(model) = &mut self.extender else { return };
         let (Op::Bind { pod, uid, node, .. } | Op::Nominate { pod, uid, node }) = op else {

@@ -15,11 +15,11 @@ use crate::snapshot::ExtenderAnswer;
 
 pub(super) struct ExtenderModel {
     dice: Dice,
-    /// The uid of the pod of each open question.
+    /// The uid of the pod of each unanswered request.
     open: FxHashMap<(Who, EffectId), Str>,
     /// The accepted nodes of the last answer that a process has got about a pod.
     latest: FxHashMap<(Who, Str), BTreeSet<Str>>,
-    /// How often each thing has happened.
+    /// How often each kind of event has occurred, for example "errors" or "delays".
     pub counts: BTreeMap<&'static str, u64>,
 }
 
@@ -38,7 +38,8 @@ impl ExtenderModel {
         *self.counts.entry(what).or_default() += 1;
     }
 
-    /// A process has taken a reply in. An error replaces the last answer too.
+    /// Records the accepted nodes of a reply that a process has received. After an error, no node
+    /// counts as accepted.
     pub(super) fn note_reply(&mut self, who: Who, reply: &Reply) {
         if let Some(uid) = self.open.remove(&(who, reply.id)) {
             let accepted = reply.extenders.iter().flat_map(|answer| answer.accepted.keys());
