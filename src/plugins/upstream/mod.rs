@@ -1,4 +1,4 @@
-//! What kube-scheduler does: one folder a plugin, with the names and defaults that it has there.
+//! The plugins of kube-scheduler, with their original names and defaults. Each has its own folder.
 
 mod default_binder;
 mod default_preemption;
@@ -30,8 +30,8 @@ use crate::framework::Registration;
 /// The filters whose answer for a node changes when pods come or go on other nodes.
 pub(crate) const BETWEEN_PODS: [&str; 2] = [pod_topology_spread::NAME, inter_pod_affinity::NAME];
 
-/// Their order is the order in which they run unless a profile says otherwise, and so decides which
-/// refusal of a node is reported.
+/// The plugins of kube-scheduler, in the order in which they run unless a profile says otherwise.
+/// The first filter that refuses a node provides the reported reason.
 pub(super) const PLUGINS: [Registration; 19] = [
     scheduling_gates::REGISTRATION,
     priority_sort::REGISTRATION,

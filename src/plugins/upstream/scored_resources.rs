@@ -1,6 +1,7 @@
-//! What the scores of resources share: which resources count, and their columns in blocks of nodes.
+//! Code that the resource scores share: it selects the resources to score, and reads their amounts
+//! in blocks of nodes.
 //!
-//! Loops over a block use indices: without link-time optimization, each `zip` is a call.
+//! Loops over a block use indices, because without link-time optimization each `zip` is a call.
 
 use std::borrow::Cow;
 
@@ -14,62 +15,64 @@ use crate::snapshot::{NodeIndex, ResourceId, View};
 /// cache, and enough for loops over them to be worth unrolling.
 pub const BLOCK_NODES: usize = 64;
 
-/// A resource of the arguments.
+/// A resource and its weight, as written in a plugin's arguments.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ResourceArgs {
     pub name: Str,
-    /// Absent and 0 are 1.
+    /// A weight that is missing or 0 means 1.
     #[serde(default)]
     weight: Option<i64>,
 }
 
-/// A resource that counts in a score.
+/// A resource to score, with its validated weight.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResourceSpec {
     pub name: Str,
     pub weight: i64,
 }
 
-/// What pods take of CPU and memory in the eyes of a score.
+/// How a score counts the CPU and memory of the pods on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Taken {
-    /// What they ask for.
+    /// Use the pods' requests as they are.
     Requested,
-    /// The same, and a default for containers that ask for none.
+    /// Use the pods' requests, with a default for each container that has no request.
     NonZero,
 }
 
-/// A resource in the score of one pod.
+/// One resource to score: the pod's request, and the allocatable and used amounts of all nodes.
 #[derive(Debug)]
 pub struct ScoredResource<'a> {
-    /// What the pod asks for.
+    /// The amount that the pod requests.
     pub request: i64,
     pub weight: i64,
     allocatable: &'a [i64],
     taken: Cow<'a, [i64]>,
 }
 
-/// One number for each node of a block. Those past its last node mean nothing.
+/// One number for each node of a block. Entries after the block's last node are meaningless.
 pub type Lanes = [i64; BLOCK_NODES];
 
-/// The amounts of one resource on the nodes of a block, none of them out of the ordinary.
+/// The amounts of one resource on a block of nodes. They were checked to be neither negative nor
+/// too large for the fast path.
 #[derive(Clone, Copy, Debug)]
 pub struct Block<'a> {
-    /// At least 1.
+    /// The allocatable amount of each node, which is at least 1.
     pub capacity: &'a Lanes,
-    /// What the pods of the nodes take, without the pod that is scored.
+    /// The amount that the pods on each node request, without the pod that is being scored.
     pub taken: &'a Lanes,
 }
 
-/// Where the amounts of nodes that do not stand side by side are gathered.
+/// Scratch space for the amounts of a block whose nodes do not have consecutive indices.
 #[derive(Clone, Debug)]
 pub struct BlockBuffer {
     capacity: Lanes,
     taken: Lanes,
 }
 
-/// The resources that count, with their weights; without any these are CPU and memory.
+/// Validates the configured resources and their weights. If none are configured, returns CPU and
+/// memory.
 pub fn specs(
     resources: Option<Vec<ResourceArgs>>,
     field: &str,
@@ -98,8 +101,9 @@ pub fn specs(
     Ok(specs)
 }
 
-/// The resources that count for a pod with these requests. What is no resource of the scheduler
-/// never does, and a scalar one only where the pod asks for it.
+/// Returns the resources to score for a pod with these requests. Resources that the scheduler does
+/// not track are left out. Scalar resources, such as GPUs, are scored only if the pod requests
+/// them.
 pub fn scored<'a>(
     specs: &[ResourceSpec],
     requests: &Resources,
@@ -128,15 +132,15 @@ pub fn scored<'a>(
 }
 
 impl ScoredResource<'_> {
-    /// What a node offers, and what its pods take.
+    /// Returns the node's allocatable amount, and the amount that its pods request.
     #[inline]
     pub fn at(&self, node: NodeIndex) -> (i64, i64) {
         let at = |column: &[i64]| column.get(node.index()).copied().unwrap_or(0);
         (at(self.allocatable), at(&self.taken))
     }
 
-    /// The amounts of some nodes, at most as many as a block holds; none if one of them, or what
-    /// the pod asks for, is negative or not below the power of two, or a node offers nothing.
+    /// Reads the amounts of up to `BLOCK_NODES` nodes. Returns None if a node has no capacity, or
+    /// if an amount or the pod's request is negative or at least `2^power`.
     pub fn read<'a>(
         &'a self,
         nodes: &[NodeIndex],
@@ -155,7 +159,8 @@ impl ScoredResource<'_> {
         (bits.cast_unsigned() >> power == 0).then_some(block)
     }
 
-    /// The amounts where they stand, for a whole block of neighbours.
+    /// Borrows the amounts without copying. Returns None unless `nodes` is a full block of
+    /// consecutive indices.
     fn side_by_side(&self, nodes: &[NodeIndex]) -> Option<Block<'_>> {
         let nodes: &[NodeIndex; BLOCK_NODES] = nodes.try_into().ok()?;
         let first = nodes[0].index();
@@ -171,7 +176,8 @@ impl ScoredResource<'_> {
         (apart == 0).then_some(Block { capacity, taken })
     }
 
-    /// Copies the amounts into the buffer; none if a column does not have one of the nodes.
+    /// Copies the amounts into the buffer. Returns None if a column has no entry for one of the
+    /// nodes.
     fn gather<'a>(&self, nodes: &[NodeIndex], buffer: &'a mut BlockBuffer) -> Option<Block<'a>> {
         let taken = self.taken.get(..self.allocatable.len())?;
         for (lane, node) in nodes[..nodes.len().min(BLOCK_NODES)].iter().enumerate() {

@@ -1,4 +1,4 @@
-//! A function from utilization to a score, as the arguments of plugins draw it.
+//! A *shape*: a function from utilization to score, defined by points in a plugin's arguments.
 
 use serde::Deserialize;
 
@@ -22,9 +22,10 @@ pub struct Shape {
 const SHAPE_SCORE_MAX: i32 = 10;
 
 impl Shape {
-    /// Straight lines between the points, and level before the first and after the last.
+    /// Connects the points with straight lines. The function is constant before the first point and
+    /// after the last.
     pub fn new(points: &[ShapePoint]) -> Self {
-        // The scores of a shape go to 10, those of a plugin to 100.
+        // Points have scores from 0 to 10, but plugins score from 0 to 100.
         let points: Vec<(i32, i32)> = points
             .iter()
             .map(|point| (point.utilization, point.score.saturating_mul(10)))
@@ -46,14 +47,15 @@ impl Shape {
     }
 
     pub fn at(&self, utilization: f64) -> f64 {
-        // Anything below 0 becomes 0, where the shape is level.
+        // The cast turns a negative utilization into 0, which has the same score.
         let place = utilization as usize;
         let last = self.scores.last();
         self.scores.get(place).or(last).copied().unwrap_or(0.0)
     }
 }
 
-/// At least one point, from left to right, within the ranges. `field` is the list's own name.
+/// Checks that there is at least one point, that utilization increases from point to point, and
+/// that all values are in range. `field` is the name of the list in error messages.
 pub fn validate_shape(points: &[ShapePoint], field: &str) -> Result<(), ArgsError> {
     if points.is_empty() {
         return Err(invalid(field.to_owned(), "[]", "one point or more"));

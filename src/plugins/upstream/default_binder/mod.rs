@@ -1,4 +1,5 @@
-//! DefaultBinder: a binding names the pod's uid and the version that was decided on.
+//! DefaultBinder: binds a pod. The binding includes the pod's uid and the resource version that the
+//! scheduler saw when it chose the node.
 
 #[cfg(test)]
 mod tests;

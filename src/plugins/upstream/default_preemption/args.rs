@@ -7,9 +7,10 @@ use crate::framework::ArgsError;
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DefaultPreemptionArgs {
-    /// After so many candidates, in percent of the nodes that can be made to fit, the search ends.
+    /// The search stops once it has found this many candidate nodes, as a percentage of the nodes
+    /// on which preemption might help.
     pub min_candidate_nodes_percentage: i32,
-    /// The search does not end before this number of candidates.
+    /// The minimum number of candidate nodes to find before the search stops.
     pub min_candidate_nodes_absolute: i32,
 }
 
@@ -38,7 +39,7 @@ impl DefaultPreemptionArgs {
         Ok(())
     }
 
-    /// After how many candidates the search among so many nodes ends.
+    /// Returns how many candidates to look for if preemption might help on this number of `nodes`.
     pub fn candidates(&self, nodes: usize) -> usize {
         let number = |argument: i32| usize::try_from(argument).unwrap_or(0);
         let share = nodes * number(self.min_candidate_nodes_percentage) / 100;

@@ -15,10 +15,10 @@ use crate::snapshot::{NodeIndex, NodeSet};
 
 const NOT_HELPFUL: &str = "Preemption is not helpful for scheduling";
 
-/// How many consequences the event names.
+/// The most consequences, such as "Database x would stop", that the pod's event lists.
 const CONSEQUENCES_MAX: usize = 3;
 
-/// The nodes that could fit without some of their pods.
+/// Returns the nodes on which the pod might fit if some of their pods were evicted.
 pub(super) fn potential_nodes(diagnosis: &Diagnosis) -> NodeSet {
     let statuses = diagnosis.refusals.iter().flat_map(|(_, refusals)| refusals.sets());
     let mut nodes = NodeSet::default();
@@ -28,10 +28,11 @@ pub(super) fn potential_nodes(diagnosis: &Diagnosis) -> NodeSet {
     nodes
 }
 
-/// Looks at nodes, and notes why those do not help that do not.
+/// Searches for nodes on which preemption helps, and records why it does not help on the others.
 pub(super) struct CandidateSearch<'a> {
     attempt: &'a FailedAttempt<'a>,
-    /// After so many candidates the search ends, if one of them breaks no budget.
+    /// The search stops after this many candidates, provided that one of them violates no
+    /// disruption budget.
     wanted: usize,
     /// The nodes that have pods of a lower priority.
     with_victims: NodeSet,
@@ -56,7 +57,7 @@ impl<'a> CandidateSearch<'a> {
         }
     }
 
-    /// The candidates among these nodes.
+    /// Returns the candidates among `nodes`: nodes on which evicting some pods makes the pod fit.
     pub(super) fn among(&mut self, nodes: &NodeSet) -> Vec<Candidate> {
         let mut without_victims = nodes.clone();
         without_victims.difference_with(&self.with_victims);
@@ -64,7 +65,8 @@ impl<'a> CandidateSearch<'a> {
         self.refused.union_with(&without_victims);
 
         let mut nodes = nodes.to_vec();
-        // In large clusters, the pods do not all look at the same nodes.
+        // Start at a position that depends on the pod, so that in a large cluster different pods
+        // examine different nodes.
         let start = xxh3_64_with_seed(self.attempt.pod.uid.as_bytes(), self.attempt.seed);
         let start = usize::try_from(start % nodes.len().max(1) as u64).unwrap_or(0);
         nodes.rotate_left(start);
@@ -74,7 +76,7 @@ impl<'a> CandidateSearch<'a> {
         for node in nodes {
             match victims_on(self.attempt, node) {
                 Ok(Ok(candidate)) if !candidate.victims.is_empty() => found.push(candidate),
-                // Some other pod has just made room.
+                // The pod fits without evictions, because room has just become free on this node.
                 Ok(Ok(_)) => {}
                 Ok(Err(unhelpful)) => self.note(node, unhelpful),
                 Err(error) => _ = self.failure.get_or_insert(error),
@@ -95,7 +97,7 @@ impl<'a> CandidateSearch<'a> {
         self.consequences.extend(unhelpful.consequences);
     }
 
-    /// The result if there is no candidate.
+    /// Builds the result for the case that no candidate was found, with the reasons.
     pub(super) fn nothing(mut self) -> Result<PostFiltered, CycleError> {
         if let Some(failure) = self.failure {
             return Err(failure);
@@ -121,7 +123,8 @@ impl<'a> CandidateSearch<'a> {
     }
 }
 
-/// Sorts candidates as kube-scheduler does. Costs for databases come first.
+/// Sorts the candidates, the best first: by the cost of their victims to databases, and then as
+/// kube-scheduler does.
 pub(super) fn sort(
     attempt: &FailedAttempt<'_>,
     found: Vec<Candidate>,
@@ -151,16 +154,17 @@ pub(super) fn sort(
     Ok(PostFiltered::Found { message: message.unwrap_or_default(), candidates })
 }
 
-/// What kube-scheduler compares, the most important first: broken budgets, the highest priority,
-/// the sum of all priorities, the number of pods, and how long those of the highest priority have
-/// run. The minor costs of plugins come after the highest priority.
+/// The criteria by which kube-scheduler compares candidates, the most important first: violated
+/// disruption budgets, the highest priority of a victim, the sum of the victims' priorities, the
+/// number of victims, and how long the victims of the highest priority have run. Quorate inserts
+/// the minor costs of plugins after the highest priority.
 type Harm = (usize, i32, Vec<usize>, i64, usize, Reverse<u32>);
 
 fn harm(attempt: &FailedAttempt<'_>, candidate: &Candidate) -> Result<Harm, CycleError> {
     let victims = &candidate.victims;
     let priorities = victims.iter().map(|pod| pod.template.priority);
     let highest = priorities.clone().max().unwrap_or(i32::MIN);
-    // No priority counts less than 0, so that fewer pods are always better.
+    // Shift the priorities so that none is negative. An extra victim then never lowers the sum.
     let sum = priorities.map(|priority| i64::from(priority) - i64::from(i32::MIN)).sum();
     let important = victims.iter().filter(|pod| pod.template.priority == highest);
     let oldest = important.map(|pod| pod.started).min().unwrap_or(u32::MAX);

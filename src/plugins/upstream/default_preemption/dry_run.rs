@@ -1,4 +1,4 @@
-//! A node without some of its pods.
+//! Tests whether a pod would fit on a node if some of the node's pods were removed.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,12 +11,13 @@ pub(super) struct DryRun<'a> {
     attempt: &'a FailedAttempt<'a>,
     node: NodeIndex,
     removed: BTreeSet<Str>,
-    /// Pods that stay and look different, see [`View::leaving`](crate::snapshot::View::leaving).
+    /// Copies of the remaining pods that share a host port with a victim, without that port. See
+    /// [`View::leaving`](crate::snapshot::View::leaving).
     changed: Vec<(Arc<PodInfo>, NodeIndex)>,
 }
 
 impl<'a> DryRun<'a> {
-    /// The node without these pods.
+    /// Starts a dry run in which `pods` are removed from `node`.
     pub(super) fn without(
         attempt: &'a FailedAttempt<'a>,
         node: NodeIndex,
@@ -39,7 +40,8 @@ impl<'a> DryRun<'a> {
         self.removed.contains(uid)
     }
 
-    /// Why the pod does not fit now, and which plugin decided this. None if it fits.
+    /// Returns which plugin refuses the pod in the current state of the dry run, and why. Returns
+    /// None if the pod fits.
     pub(super) fn refusal(&self) -> Result<Option<(Str, Status)>, CycleError> {
         let mut removed = self.removed.clone();
         removed.extend(self.changed.iter().map(|(pod, _)| pod.uid.clone()));

@@ -50,7 +50,8 @@ impl PostFilterPlugin for DefaultPreemption {
         }
         let mut left = potential_nodes(attempt.diagnosis);
         let mut search = CandidateSearch::new(attempt, self.0.candidates(left.len()));
-        // Nodes that keep the members of a database apart come first.
+        // Search the nodes in tiers, starting with those that best keep the members of the pod's
+        // database apart.
         while !left.is_empty() {
             let best = attempt.best_of(&left)?;
             let next: NodeSet = if best.is_empty() { left.clone() } else { best };
@@ -64,8 +65,8 @@ impl PostFilterPlugin for DefaultPreemption {
     }
 }
 
-/// Whether pods are leaving the nominated node for this pod. A node that cannot be made to fit any
-/// more does not count.
+/// Whether preempted pods are still terminating on the pod's nominated node. Returns false if
+/// evictions can no longer make the pod fit on that node.
 fn is_being_helped(attempt: &FailedAttempt<'_>) -> bool {
     let pod = attempt.pod;
     let Some(node) = attempt.view.nodes().find(&pod.nominated_node) else {

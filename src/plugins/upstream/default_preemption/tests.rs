@@ -14,7 +14,7 @@ fn four_cpus(name: &str) -> NodeBuilder {
     node(name).allocatable(&[("cpu", "4"), ("pods", "110")])
 }
 
-/// A pod that has run since a minute of one hour.
+/// A running pod that was started `minute` minutes after a fixed point in time.
 fn running(name: &str, cpu: &str, priority: i32, minute: i64) -> PodBuilder {
     let started = jiff::Timestamp::from_second(60 * minute).unwrap();
     let pod = pod(name).requests(&[("cpu", cpu)]).priority(priority);

@@ -1,4 +1,4 @@
-//! Which pods have to leave a node so that another one fits.
+//! Selects the pods to evict from a node so that a pending pod fits.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -13,19 +13,19 @@ use crate::snapshot::{NodeIndex, PodInfo};
 
 pub(super) const NO_VICTIMS: &str = "No preemption victims found for incoming pod";
 
-/// Why a node cannot be made to fit.
+/// Why preemption cannot make the pod fit on a node.
 pub(super) struct Unhelpful {
     pub(super) status: Status,
-    /// The plugins that refuse the node without these pods, or that protect them.
+    /// The plugins that refuse the node even without the victims, or that protect the victims.
     pub(super) rejectors: BTreeSet<Str>,
-    /// What would happen if they left.
+    /// What would happen if the protected pods were evicted, in sentences for the user.
     pub(super) consequences: BTreeSet<Str>,
 }
 
 /// A pod that may have to leave.
 struct Victim {
     pod: Arc<PodInfo>,
-    /// What its eviction costs a database.
+    /// The costs of evicting this pod for its database, as the plugins report them.
     costs: Vec<usize>,
     breaks_budget: bool,
     minor_costs: Vec<usize>,
@@ -70,7 +70,8 @@ pub(super) fn victims_on(
     let mut protected = attempt.protected(&pods)?;
     protected.keys().for_each(|uid| dry_run.put_back(uid));
     if !protected.is_empty() && dry_run.refusal()?.is_some() {
-        // Perhaps others can stay for them.
+        // Which pods are protected depends on their order. Try the reverse order, in which other
+        // pods may be protected instead.
         protected.keys().for_each(|uid| dry_run.remove(uid));
         pods.reverse();
         protected = attempt.protected(&pods)?;
@@ -106,8 +107,8 @@ fn spare(victims: &[Victim], dry_run: &mut DryRun<'_>) -> Result<(), CycleError>
     Ok(())
 }
 
-/// The pods in kube-scheduler's order: those of the highest priority first, and of these the
-/// oldest.
+/// Sorts the pods as kube-scheduler does: the highest priority first, and within a priority the
+/// oldest first. Also computes the costs of evicting each pod.
 fn by_importance(
     attempt: &FailedAttempt<'_>,
     mut pods: Vec<Arc<PodInfo>>,

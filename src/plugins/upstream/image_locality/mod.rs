@@ -1,4 +1,4 @@
-//! ImageLocality: a pod starts faster where its images are already.
+//! ImageLocality: prefers nodes that already have the pod's images, where the pod starts faster.
 
 #[cfg(test)]
 mod tests;
@@ -14,9 +14,9 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 
 pub const NAME: &str = "ImageLocality";
 
-/// Images that are smaller all together are not worth a detour.
+/// A node scores 0 if the pod's images on it add up to no more than this size.
 const SIZE_BYTES_MIN: i64 = 23 << 20;
-/// Per image; what is larger counts no more.
+/// A node gets the best score once the pod's images on it add up to this size per image.
 const SIZE_BYTES_MAX: i64 = 1000 << 20;
 
 pub const REGISTRATION: Registration = Registration {
@@ -37,9 +37,9 @@ pub struct ImageLocality;
 /// The images of a pod that some nodes have.
 #[derive(Debug)]
 struct ImageScore<'a> {
-    /// What each image counts, and the nodes that have it.
+    /// For each image: its size multiplied by the share of nodes that have it, and these nodes.
     images: Vec<(i64, &'a [(NodeIndex, i64)])>,
-    /// Where the score ends: this many bytes of images give the best score.
+    /// The total size of images at which a node gets the best score.
     bytes_max: i64,
     places: usize,
     nodes: &'a [NodeIndex],
@@ -70,8 +70,9 @@ impl SetPlugin for ImageLocality {
         })
     }
 
-    /// The host that has an image first would attract the first member of each new database. A
-    /// member that only restarts is down for less time where its image is.
+    /// This score is ignored for a database member that has no volume yet. Otherwise the first host
+    /// to pull an image would attract the first member of every new database. A member with a
+    /// volume is only restarting, and is down for less time on a node that has its image.
     fn score_role_in(&self, pod: &PodInfo, view: &View<'_>) -> ScoreRole {
         let mut claims = view.snapshot().volumes.claims_of(pod).flatten();
         let has_volume = claims.any(|claim| !claim.volume.is_empty());
@@ -105,7 +106,7 @@ impl ImageScore<'_> {
     }
 }
 
-/// The names of all images of a pod, one for each place where an image is used.
+/// Returns the names of the pod's images, once for each container or volume that uses an image.
 fn names_of(spec: &PodSpec) -> Vec<Cow<'_, str>> {
     let containers = spec.init_containers.iter().chain(&spec.containers);
     let volumes = spec.volumes.iter().filter_map(|volume| volume.image.as_ref());
@@ -114,16 +115,16 @@ fn names_of(spec: &PodSpec) -> Vec<Cow<'_, str>> {
     names.map(with_tag).collect()
 }
 
-/// A name as nodes report it: where a tag is missing, it is the latest.
+/// Appends `:latest` to an image name that has no tag, because nodes report names with a tag.
 fn with_tag(name: &str) -> Cow<'_, str> {
     // A colon before the last slash belongs to the port of a registry.
     if name.rfind(':') > name.rfind('/') { name.into() } else { format!("{name}:latest").into() }
 }
 
-/// What an image counts: its size, the less the fewer nodes have it, so that the first node that
-/// pulls an image does not draw all pods.
+/// Returns the image's size multiplied by the share of nodes that have it. This keeps the first
+/// node that pulls an image from attracting all pods.
 fn spread_bytes(holders: &[(NodeIndex, i64)], nodes: usize) -> i64 {
-    // One image has one size; where nodes differ, the first one is believed.
+    // If nodes report different sizes for the image, use the size that the first node reports.
     let size = holders.first().map_or(0, |(_, size)| *size);
     let spread = holders.len() as f64 / nodes as f64;
     (size as f64 * spread) as i64

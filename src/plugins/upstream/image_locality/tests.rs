@@ -1,4 +1,4 @@
-//! The rules of this room, as tables of input and expected answer.
+//! Tests of ImageLocality.
 
 use super::*;
 use crate::api;
@@ -8,7 +8,7 @@ use crate::testing::{PodBuilder, node, pod};
 
 const MIB: i64 = 1 << 20;
 
-/// Ten nodes, of which the first ones have an image of this size.
+/// A cluster of ten nodes. The first `having` nodes have `image`, and the others another image.
 fn cluster(image: &str, having: usize, size_bytes: i64) -> Snapshot {
     let nodes = (0..10).map(|n| {
         let images: &[&str] = if n < having { &[image] } else { &["other:1"] };
@@ -89,7 +89,7 @@ fn nodes_that_left_neither_have_images_nor_count() {
     for node in 3..8 {
         cluster.remove_node(&format!("n{node}"));
     }
-    // Three of five nodes have 500 MiB.
+    // Three of five nodes have the image of 500 MiB, so it is scored as 300 MiB.
     let score = 100 * (300 - 23) / (1000 - 23);
     let expected = vec![score, score, score, 0, 0];
     assert_eq!(scores(pod("a").image("db:1"), &cluster), Some(expected));

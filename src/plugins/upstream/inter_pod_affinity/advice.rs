@@ -1,4 +1,4 @@
-//! Which affinity or anti-affinity has to give way.
+//! Advises which affinity or anti-affinity to relax so that a pending pod fits.
 
 use std::collections::BTreeSet;
 
@@ -10,11 +10,11 @@ use crate::placement::{HOST, RACK, ZONE};
 use crate::snapshot::TermKind;
 use crate::steps::Step;
 
-/// So many terms are tried: each is one run of all filters.
+/// The most terms for which advice is tried. Each try runs all filters.
 const TERMS_TRIED_MAX: usize = 16;
-/// The weight of a term that is no longer required: the largest one.
+/// The weight that advice gives a term when it makes the term preferred. 100 is the maximum.
 const WEIGHT: i32 = 100;
-/// So many pods are named.
+/// The most pods that a piece of advice lists by name.
 const PODS_NAMED_MAX: usize = 3;
 
 pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Proposal> {
@@ -51,7 +51,8 @@ pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Proposal> {
     advice.into_iter().map(Proposal::from).chain(relax_others(blocked)).collect()
 }
 
-/// Why no node is near the pods that the pod has to be near.
+/// Explains why no node satisfies the pod's required affinity term at `position`: either no pod
+/// matches the term, or there is no room near the matching pods.
 fn far(blocked: &BlockedPod<'_>, position: usize, key: &str) -> String {
     let view = blocked.view;
     let term = blocked.pod.template.terms.required_affinity.get(position);
@@ -84,7 +85,7 @@ fn prefer(affinity: Option<&mut PodAffinity>, position: usize) {
     }
 }
 
-/// The levels below one.
+/// Returns the topology keys that are narrower than `key`, for example rack and host for zone.
 fn narrower(key: &str) -> &'static [&'static str] {
     match key {
         ZONE => &[RACK, HOST],
@@ -93,7 +94,8 @@ fn narrower(key: &str) -> &'static [&'static str] {
     }
 }
 
-/// Where placed pods keep this one away, their anti-affinity has to change.
+/// If the anti-affinity of running pods keeps the pending pod off nodes, advises relaxing the
+/// anti-affinity of those pods.
 fn relax_others(blocked: &BlockedPod<'_>) -> Option<Proposal> {
     let nodes = blocked.reasons.get(REASON_EXISTING)?;
     let mut names = BTreeSet::new();
@@ -113,7 +115,8 @@ fn relax_others(blocked: &BlockedPod<'_>) -> Option<Proposal> {
          its labelSelector"
     );
     let cause = format!("the anti-affinity of {named} excludes it");
-    // Advice without steps is about the pod's own template.
+    // Add an explicit step, because advice without steps is taken to mean a change of the pending
+    // pod's own template.
     let step = Step::manual(&text);
     Some(Advice::new(Effort::Rule, text, nodes.len()).because(cause).with_steps([step]))
 }

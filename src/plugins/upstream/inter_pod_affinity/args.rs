@@ -9,7 +9,8 @@ use crate::framework::ArgsError;
 pub struct InterPodAffinityArgs {
     /// What a placed pod's required affinity towards the incoming pod adds to the score: 0 to 100.
     pub hard_pod_affinity_weight: i32,
-    /// Leaves the wishes of placed pods aside for pods that have none themselves.
+    /// Whether to ignore the preferred terms of existing pods if the incoming pod has no preferred
+    /// terms itself.
     pub ignore_preferred_terms_of_existing_pods: bool,
 }
 

@@ -21,7 +21,8 @@ pub struct AffinityFilter {
 }
 
 impl AffinityFilter {
-    /// None if no required term applies to the pod, so that the filter can be skipped.
+    /// Builds the filter. Returns None if no required term applies to the pod, so that the filter
+    /// can be skipped.
     pub fn new(pod: &PodInfo, view: &View<'_>) -> Option<Self> {
         let affinity = &pod.template.terms.required_affinity;
         let anti_affinity = &pod.template.terms.required_anti_affinity;

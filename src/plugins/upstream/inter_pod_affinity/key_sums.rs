@@ -1,11 +1,11 @@
-//! Numbers by topology key and domain.
+//! Sums of numbers for each domain of each topology key.
 
 use rustc_hash::FxHashMap;
 
 use crate::model::Str;
 use crate::snapshot::{DomainSums, NodeIndex, NodeSet, View};
 
-/// Sums for the domains of several topology keys. Terms with the same key share theirs.
+/// Sums for the domains of several topology keys. Terms with the same key add to the same sums.
 pub struct KeySums<'a> {
     view: &'a View<'a>,
     keys: Vec<DomainSums>,
@@ -17,7 +17,7 @@ impl<'a> KeySums<'a> {
         Self { view, keys: Vec::new(), places: FxHashMap::default() }
     }
 
-    /// Adds to the domains in which these nodes lie under a key.
+    /// Adds each amount to the sum of the domain that its node is in for the topology `key`.
     pub fn add(&mut self, key: &Str, amounts: impl Iterator<Item = (NodeIndex, i64)>) {
         let known = self.places.get(key).copied();
         let place = known.unwrap_or_else(|| {
@@ -38,7 +38,7 @@ impl<'a> KeySums<'a> {
         self.iter().all(|sums| sums.nonzero() == 0)
     }
 
-    /// The nodes that lie in a domain above 0 under some key.
+    /// Returns the nodes that, for any key, are in a domain whose sum is above 0.
     pub fn above_zero(&self) -> NodeSet {
         let mut nodes = NodeSet::default();
         self.iter().for_each(|sums| sums.add_nodes_above(0, &mut nodes));

@@ -1,4 +1,4 @@
-//! InterPodAffinity: pods run near the pods they want to be with, and away from those they do not.
+//! InterPodAffinity: places pods according to their pod affinity and pod anti-affinity.
 
 mod advice;
 mod args;
@@ -85,7 +85,8 @@ impl SetPlugin for InterPodAffinity {
     }
 
     fn hint(&self, pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
-        // A list of terms that cannot be read is empty, and says nothing about what may help.
+        // If the pod's terms are invalid, their lists are empty and cannot show which events help.
+        // So every event requeues the pod.
         Hint::queue_if(pod.template.terms.error.is_some() || wake::may_help(pod, event))
     }
 

@@ -1,19 +1,20 @@
-//! Wishes: of the incoming pod towards placed ones, and of placed pods towards it.
+//! Scores preferred affinity and anti-affinity: the incoming pod's terms towards existing pods, and
+//! the terms of existing pods towards the incoming pod.
 
 use super::filtering::query;
 use super::key_sums::KeySums;
 use crate::framework::{SCORE_MAX, Score, min_and_max, rescale};
 use crate::snapshot::{NodeIndex, PodInfo, TermKind, View, WeightedTerm};
 
-/// What all wishes together say of the nodes.
+/// The summed weights of all matching terms, for each topology domain.
 pub struct AffinityScore<'a> {
     nodes: &'a [NodeIndex],
     sums: KeySums<'a>,
 }
 
 impl<'a> AffinityScore<'a> {
-    /// None if nobody wishes anything. `hard_weight` is what a placed pod's required affinity
-    /// counts.
+    /// Returns None if the terms add up to 0 in every domain. `hard_weight` is the weight of an
+    /// existing pod's required affinity towards the incoming pod.
     pub fn new(
         pod: &PodInfo,
         view: &'a View<'a>,
@@ -49,8 +50,9 @@ impl Score for AffinityScore<'_> {
         }
     }
 
-    /// The lowest score becomes 0, the highest 100. The share is taken before it is multiplied,
-    /// as in Go: 29 of 100 gives 28, because the product falls just short of 29.
+    /// Scales the scores so that the lowest becomes 0 and the highest 100. As in kube-scheduler,
+    /// the float division comes before the multiplication. So 29 of 100 gives 28, because 0.29 *
+    /// 100 is just below 29.
     fn normalize(&self, scores: &mut [i64]) {
         let (least, most) = min_and_max(scores);
         let range = most.saturating_sub(least);

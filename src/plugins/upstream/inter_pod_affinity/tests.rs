@@ -1,4 +1,4 @@
-//! The rules of this room, as tables of input and expected answer.
+//! Tests of InterPodAffinity.
 
 use serde_json::json;
 
@@ -27,7 +27,7 @@ fn cluster(pods: impl IntoIterator<Item = PodBuilder>) -> Snapshot {
     cluster
 }
 
-/// A term that also speaks of the namespaces that this selector picks.
+/// Sets this namespace selector on all required affinity and anti-affinity terms of the pod.
 fn in_namespaces(pod: PodBuilder, namespaces: LabelSelector) -> PodBuilder {
     pod.with(|pod| {
         let affinity = pod.spec.affinity.as_mut().unwrap();
@@ -56,10 +56,10 @@ fn required_affinity_demands_every_key_and_a_pod_in_every_domain() {
     check_filter(&cluster, pod("a").affinity(HOST, DB), &apart(&["n2", "n3", "n4"]));
     let both = pod("a").affinity(ZONE, DB).affinity(HOST, DB);
     check_filter(&cluster, both, &apart(&["n2", "n3", "n4"]));
-    // One pod has to be meant by all terms.
+    // A single pod must match all affinity terms.
     let different = pod("a").affinity(ZONE, DB).affinity(HOST, WEB);
     check_filter(&cluster, different, &apart(&["n1", "n2", "n3", "n4"]));
-    // A pod on a node without the key lies in no domain.
+    // A pod on a node without the topology key is in no domain, so it satisfies no affinity.
     check_filter(&cluster, pod("a").affinity(ZONE, WEB), &apart(&["n1", "n2", "n3", "n4"]));
     let elsewhere = pod("a").namespace("red").affinity(ZONE, DB);
     check_filter(&cluster, elsewhere, &apart(&["n1", "n2", "n3", "n4"]));
@@ -73,7 +73,7 @@ fn the_first_of_its_kind_may_go_wherever_the_keys_are() {
     let second = self::cluster([pod("db").labels(DB).on("n3")]);
     let apart = ["n1", "n2", "n4"].map(|node| (node, REASON_AFFINITY));
     check_filter(&second, first(), &apart);
-    // Terminating pods are company, too.
+    // Terminating pods also satisfy an affinity term.
     let ending = self::cluster([pod("db").labels(DB).terminating().on("n3")]);
     check_filter(&ending, first(), &apart);
 }
@@ -90,7 +90,7 @@ fn anti_affinity_holds_in_both_directions_and_never_on_nodes_without_the_key() {
     let api = || pod("a").labels(&[("app", "api")]);
     check_filter(&cluster, api(), &[("n3", REASON_EXISTING)]);
     check_filter(&cluster, api().namespace("red"), &[]);
-    // Of several rules the pod's own come first.
+    // If a node violates several rules, the pod's own rule is reported as the reason.
     let expected = [("n3", REASON_ANTI_AFFINITY)];
     check_filter(&cluster, api().anti_affinity(ZONE, WEB), &expected);
     let expected = ["n1", "n2", "n4"].map(|node| (node, REASON_AFFINITY));
@@ -143,7 +143,7 @@ fn wishes_of_both_sides_add_up_by_domain() {
     let fond = pod("fond").affinity(HOST, DB).preferred_anti_affinity(2, ZONE, DB).on("n3");
     let args = json!({"hardPodAffinityWeight": 5});
     check(vec![fond.clone()], args, pod("a").labels(DB), [0, 0, 3, 0], [0, 0, 100, 0]);
-    // The share is taken before it is multiplied: 29 of 100 falls just short of 29.
+    // The float division comes first, so 29 of 100 gives 28: 0.29 * 100 is just below 29.
     let many = pod("a").preferred_affinity(100, HOST, DB).preferred_affinity(29, HOST, WEB);
     let pods = vec![db(), pod("web").labels(WEB).on("n2")];
     check(pods, json!({}), many, [100, 29, 0, 0], [100, 28, 0, 0]);
@@ -167,8 +167,8 @@ fn a_changed_pod_may_help_where_it_leaves_one_of_the_terms() {
     check(away(), placed(DB), placed(WEB), true);
     check(away(), placed(WEB), placed(DB), false);
     check(away(), placed(DB), placed(both), false);
-    // Whether another term still speaks of the pod is not known for certain: it may name
-    // namespaces by their labels.
+    // The changed pod seems to still match the second term. But that is not certain, because a term
+    // may select namespaces by their labels. So the waiting pod is woken.
     let terms = away().anti_affinity(HOST, &[("tier", "back")]);
     check(terms, placed(both), placed(back), true);
     check(pod("a").affinity(ZONE, DB), placed(WEB), placed(DB), true);

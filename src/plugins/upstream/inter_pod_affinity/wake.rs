@@ -1,4 +1,4 @@
-//! What may help a pod that required terms have refused.
+//! Decides which events may help a pod that required affinity or anti-affinity has refused.
 
 use crate::framework::ClusterEvent;
 use crate::snapshot::{AffinityTerm, NodeInfo, PodInfo, TermKind, View};
@@ -16,18 +16,19 @@ pub fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> bool {
         ClusterEvent::PodRemoved(other) => {
             any_speaks_of(anti, other)
                 || any_speaks_of(&other.template.terms.required_anti_affinity, pod)
-                // Once the last of its kind is gone, the pod may be the first.
+                // A pod that matches its own affinity may go anywhere once no other pod matches it.
                 || all_speak_of(affinity, other) && all_speak_of(affinity, pod)
         }
         ClusterEvent::WaitingPodUpdated { old, new } => old.labels != new.labels,
         ClusterEvent::NodeAdded(node) => {
-            // Whatever it is that the pod shall be away from, it need not be near a new node.
+            // A new node may be far from the pods that an anti-affinity forbids. A pod that has
+            // only affinity terms needs the node to have one of their topology keys.
             let mut keys = affinity.iter().map(|term| &term.topology_key);
             affinity.is_empty() || !anti.is_empty() || keys.any(|key| node.labels.contains_key(key))
         }
         ClusterEvent::NodeUpdated { old, new } => node_moved(pod, old, new),
         ClusterEvent::NodeMoved { old, new, view } => others_moved(pod, old, *new, view),
-        // Terms may speak of namespaces by their labels, also those of placed pods.
+        // Terms of this pod or of existing pods may select namespaces by their labels.
         ClusterEvent::NamespaceChanged => true,
         ClusterEvent::NodeRemoved(_)
         | ClusterEvent::WaitingPodRemoved(_)
@@ -37,7 +38,8 @@ pub fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> bool {
     }
 }
 
-/// Whether a node has come into another domain of affinity, or out of one of anti-affinity.
+/// Whether a change of labels has moved the node into a new domain of one of the pod's affinity
+/// terms, or out of a domain of one of its anti-affinity terms.
 fn node_moved(pod: &PodInfo, old: &NodeInfo, new: &NodeInfo) -> bool {
     let moved = |terms: &[AffinityTerm], helps: fn(bool, bool) -> bool| {
         terms.iter().any(|term| {
@@ -51,7 +53,7 @@ fn node_moved(pod: &PodInfo, old: &NodeInfo, new: &NodeInfo) -> bool {
     moved(affinity, |_, after| after) || moved(anti, |before, _| before)
 }
 
-/// Whether a node has left a domain from which the anti-affinity of placed pods keeps the pod.
+/// Whether a node has left a domain that the anti-affinity of existing pods may forbid for `pod`.
 fn others_moved(pod: &PodInfo, old: &NodeInfo, new: Option<&NodeInfo>, view: &View<'_>) -> bool {
     let mut has_left = false;
     view.terms_towards(TermKind::RequiredAntiAffinity, pod, |term, _| {
@@ -70,8 +72,8 @@ fn any_speaks_of(terms: &[AffinityTerm], pod: &PodInfo) -> bool {
     terms.iter().any(|term| may_speak_of(term, pod))
 }
 
-/// The labels of namespaces are not known here. A selector of namespaces is taken to match, so that
-/// a pod is woken for nothing rather than not at all.
+/// Whether `term` may match `pod`. The labels of namespaces are not known here, so any namespace
+/// selector is assumed to match. It is better to wake a pod needlessly than to miss an event.
 fn may_speak_of(term: &AffinityTerm, pod: &PodInfo) -> bool {
     let scope = &term.scope;
     (scope.names.contains(&pod.key.namespace) || !scope.selector.is_nothing())

@@ -1,4 +1,4 @@
-//! Which label no node has, or which rule of the pod keeps it off the nodes with room.
+//! Advice for a pod whose node selector or node affinity matches no node with room.
 
 use super::REASON_ADDED;
 use crate::api::Pod;
@@ -7,17 +7,18 @@ use crate::model::{NodeSelectorTerm, Str, any_of};
 use crate::placement::HOST;
 use crate::steps::Command;
 
-/// So many labels are tried: each is one run of all filters.
+/// The most labels for which advice is tried. Each try runs all filters.
 const LABELS_TRIED_MAX: usize = 16;
-/// So many values are named.
+/// The most values of a label that a piece of advice lists.
 const VALUES_NAMED_MAX: usize = 4;
-/// Labels that Kubernetes or a cloud sets. Users do not set them by hand.
+/// Labels whose key contains this text are set by Kubernetes or a cloud provider, so users are not
+/// advised to set them.
 const KUBERNETES: &str = "kubernetes.io/";
 
 /// A label that the pod requires of its node.
 struct RequiredLabel {
     key: Str,
-    /// One of them is enough.
+    /// The allowed values. The node must have one of them.
     values: Vec<Str>,
     place: Place,
 }
@@ -87,7 +88,8 @@ fn term(pod: &Pod) -> Option<&NodeSelectorTerm> {
     }
 }
 
-/// The pod has run beside its volume, so the node there has probably lost a label.
+/// Advises adding a required label to the node that has the pod's volume. The pod has run there
+/// before, so the node has probably lost the label.
 fn label_at_volume(blocked: &BlockedPod<'_>, demands: &[RequiredLabel]) -> Option<Proposal> {
     let place = blocked.volumes_at?;
     let node = blocked.view.nodes().info(blocked.nodes.iter().next()?);
@@ -107,7 +109,7 @@ fn label_at_volume(blocked: &BlockedPod<'_>, demands: &[RequiredLabel]) -> Optio
     )
 }
 
-/// Advice for several labels that no node has.
+/// Advises removing several required labels from the pod, because no node has them.
 fn remove(blocked: &BlockedPod<'_>, demands: &[&RequiredLabel]) -> Advice {
     let labels: Vec<String> = demands.iter().map(|demand| demand.label()).collect();
     let labels = labels.join(" and ");
@@ -129,7 +131,8 @@ impl RequiredLabel {
         values.any(|value| self.values.contains(value))
     }
 
-    /// Some nodes have the label, so the pod can also leave it out.
+    /// Advises removing this label from the pod's rules. This is for a label that some nodes have,
+    /// but that excludes the nodes with room.
     fn exclude(&self, blocked: &BlockedPod<'_>) -> Advice {
         let label = self.label();
         let rule = self.place.name();
@@ -138,7 +141,8 @@ impl RequiredLabel {
         advice.because(format!("its {rule} excludes all nodes without {label}"))
     }
 
-    /// No node has the label: the pod requires another value, or a node gets the label.
+    /// Returns advice for a label that no node has: require a similar value instead, add the label
+    /// to a node, or remove it from the pod's rules.
     fn correct(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         let label = self.label();
         let rule = self.place.name();
@@ -168,7 +172,8 @@ impl RequiredLabel {
         advice.into_iter().map(|one| one.because(&cause)).collect()
     }
 
-    /// The most similar value that nodes with room have.
+    /// Among the values that nodes with room have for this label, returns the one that is most
+    /// similar to the required value.
     fn similar(&self, blocked: &BlockedPod<'_>) -> Option<Str> {
         let table = blocked.view.nodes();
         let wanted = self.values.first()?;
@@ -177,7 +182,7 @@ impl RequiredLabel {
         found.max_by_key(|value| (common(value), std::cmp::Reverse((*value).clone()))).cloned()
     }
 
-    /// Requires another value, or none.
+    /// Changes the pod to require `value` for this label. With None, removes the requirement.
     fn set(&self, pod: &mut Pod, value: Option<&Str>) {
         match (self.place, value) {
             (Place::NodeSelector, Some(value)) => {
@@ -194,7 +199,7 @@ impl RequiredLabel {
                     Some(value) => term.match_expressions[place].values = vec![value.clone()],
                     None => _ = term.match_expressions.remove(place),
                 }
-                // A term without conditions matches no node.
+                // A term without conditions would match no node, so remove the required affinity.
                 if term.match_expressions.is_empty() && term.match_fields.is_empty() {
                     affinity.required = None;
                 }

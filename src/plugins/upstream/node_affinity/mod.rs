@@ -1,4 +1,5 @@
-//! NodeAffinity: a pod runs where its node selector and affinity say, best where it would like to.
+//! NodeAffinity: enforces a pod's node selector and required node affinity, and scores nodes by its
+//! preferred node affinity.
 
 mod advice;
 mod args;
@@ -107,7 +108,8 @@ impl SetPlugin for NodeAffinity {
         if !added.is_none_or(|terms| matches(terms, new)) {
             return Hint::Skip;
         }
-        // Terms that cannot be read match nothing, but the pod is better tried once too often.
+        // An invalid term matches no node. The pod is requeued anyway, because an extra attempt
+        // does less harm than a missed one.
         let required = RequiredNodeAffinity::of(&pod.spec);
         let matches_pod = |node: &NodeInfo| required.matches(&node.name, &node.labels);
         let Ok(matches_new) = matches_pod(new) else {
@@ -166,7 +168,7 @@ fn node_affinity(pod: &PodInfo) -> Option<&api::NodeAffinity> {
     pod.spec.affinity.as_ref()?.node_affinity.as_ref()
 }
 
-/// Whether terms match that were found to be readable.
+/// Whether the node matches `terms`, which have already been validated.
 fn matches(terms: &NodeTerms, node: &NodeInfo) -> bool {
     terms.matches(&node.name, &node.labels).unwrap_or(false)
 }

@@ -45,7 +45,7 @@ fn a_node_has_to_match_selector_and_one_of_the_terms() {
     let ssd = || disk("In", &["ssd"]);
     check(pod("a").required_node_terms([ssd()]), &["n2", "n3"]);
     check(pod("a").required_node_terms([ssd(), disk("Gt", &["6"])]), &["n2"]);
-    // A term that cannot be read matches nothing; the others still count.
+    // An invalid term matches no node, but the other terms still apply.
     let unreadable = || disk("Gt", &["x"]);
     check(pod("a").required_node_terms([unreadable(), ssd()]), &["n2", "n3"]);
     check(pod("a").required_node_terms([unreadable()]), &["n1", "n2", "n3"]);

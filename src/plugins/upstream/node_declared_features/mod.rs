@@ -85,7 +85,7 @@ impl Filter for FeatureFilter<'_> {
     }
 }
 
-/// The features that a spec uses and that not every kubelet has.
+/// Returns the features that the pod uses and that not every kubelet supports.
 fn required_features(spec: &api::PodSpec) -> Vec<&'static str> {
     let containers = || spec.containers.iter().chain(&spec.init_containers);
     let restarts_all = containers()

@@ -1,4 +1,4 @@
-//! NodeName: a pod that names its node runs there or nowhere.
+//! NodeName: a pod with `spec.nodeName` may run only on that node.
 
 #[cfg(test)]
 mod tests;
@@ -32,7 +32,7 @@ pub const REGISTRATION: Registration = Registration {
 #[derive(Debug)]
 pub struct NodeName;
 
-/// Passes one node alone, or none if there is no node of that name.
+/// A filter that accepts only the named node. If that node does not exist, it refuses all nodes.
 struct NamedNode(Option<NodeIndex>);
 
 impl SetPlugin for NodeName {

@@ -1,4 +1,4 @@
-//! NodePorts: two pods cannot have the same port of one node.
+//! NodePorts: two pods on the same node cannot use the same host port.
 
 #[cfg(test)]
 mod tests;
@@ -32,7 +32,7 @@ pub const REGISTRATION: Registration = Registration {
 #[derive(Debug)]
 pub struct NodePorts;
 
-/// The nodes where a port is taken.
+/// The nodes on which one of the pod's host ports is in use.
 struct TakenPorts(Vec<NodeIndex>);
 
 impl SetPlugin for NodePorts {

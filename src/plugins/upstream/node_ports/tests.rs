@@ -1,4 +1,4 @@
-//! The rules of this room, as tables of input and expected answer.
+//! Tests of NodePorts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

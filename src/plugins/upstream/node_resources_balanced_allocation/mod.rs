@@ -1,4 +1,5 @@
-//! NodeResourcesBalancedAllocation: a pod evens out how much is taken of the resources of its node.
+//! NodeResourcesBalancedAllocation: prefers nodes on which the pod makes the requested shares of
+//! resources, such as CPU and memory, more equal.
 
 mod scoring;
 #[cfg(test)]
@@ -40,12 +41,13 @@ pub struct NodeResourcesBalancedAllocation {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 struct NodeResourcesBalancedAllocationArgs {
-    /// The resources to even out; CPU and memory where there are none.
+    /// The resources to balance. The default is CPU and memory.
     resources: Option<Vec<ResourceArgs>>,
 }
 
 impl SetPlugin for NodeResourcesBalancedAllocation {
-    /// Skips pods that ask for none of the resources: they would flock to the same few nodes.
+    /// Skips pods that request none of the resources, because all such pods would go to the same
+    /// few nodes.
     fn prepare_score<'a>(
         &'a self,
         pod: &'a PodInfo,

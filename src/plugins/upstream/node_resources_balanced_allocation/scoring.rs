@@ -1,17 +1,18 @@
-//! Compares how even a node is with the pod and without it.
+//! Scores a node by how balanced its resource usage is with the pod, compared to without it.
 //!
-//! The floats are those of kube-scheduler, in the same order: whether a score is 71 or 72 hangs on
-//! the last bit.
+//! The float operations are those of kube-scheduler, in the same order, because the last bit can
+//! decide whether a score is 71 or 72.
 
 use crate::framework::Score;
 use crate::plugins::floats::{PLAIN_BITS, floor_to_integer, to_float};
 use crate::plugins::upstream::scored_resources::{BLOCK_NODES, Block, BlockBuffer, ScoredResource};
 use crate::snapshot::NodeIndex;
 
-/// Of two amounts below 2^51 the sum, too, can be turned into a float the quick way.
+/// The fast path needs amounts below 2^51, so that the sum of two is still small enough for
+/// `to_float`.
 const ADDABLE_BITS: u32 = PLAIN_BITS - 1;
 
-/// The score of one pod.
+/// Computes the balance scores of the nodes for one pod.
 #[derive(Debug)]
 pub struct BalanceScore<'a> {
     pub resources: Vec<ScoredResource<'a>>,
@@ -37,13 +38,14 @@ impl Score for BalanceScore<'_> {
 }
 
 impl BalanceScore<'_> {
-    /// How even a node is, with the pod or without: 100 where the same share of everything is
-    /// taken.
+    /// Returns how balanced the node's resource usage is: 100 if the same share of each resource is
+    /// requested. If `with` is true, the pod's requests are included.
     fn evenness(&self, node: NodeIndex, with: bool, fractions: &mut Vec<f64>) -> i64 {
         fractions.clear();
         for resource in &self.resources {
             let (capacity, taken) = resource.at(node);
-            // An amount below 0 is nonsense that one node may tell; it must not fail all pods.
+            // Skip a resource without a positive capacity. One node that reports a negative amount
+            // must not make scheduling fail for all pods.
             if capacity > 0 {
                 let request = if with { resource.request } else { 0 };
                 let requested = taken.saturating_add(request).max(0);
@@ -63,7 +65,8 @@ impl BalanceScore<'_> {
         ((1.0 - deviation) * 100.0) as i64
     }
 
-    /// The usual case: two resources, and every node offers both. None if it is another one.
+    /// The fast path for the usual case: two resources, both offered by every node. Returns None in
+    /// any other case, and the caller then scores each node separately.
     fn score_pairs(
         &self,
         nodes: &[NodeIndex],
@@ -86,7 +89,8 @@ impl BalanceScore<'_> {
         let mut lanes = [0; BLOCK_NODES];
         for (lane, score) in lanes.iter_mut().enumerate() {
             let gain = evenness(lane, one.request, other.request) - evenness(lane, 0, 0);
-            // No node is less even than 50, so that this is halved as a number of at least 0.
+            // Evenness is between 50 and 100, so `50 + gain` is never negative and a shift can
+            // halve it.
             *score = 50 + ((50 + gain).cast_unsigned() >> 1).cast_signed();
         }
         scores.copy_from_slice(lanes.get(..scores.len())?);

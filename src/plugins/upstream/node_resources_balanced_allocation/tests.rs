@@ -1,4 +1,4 @@
-//! The rules of this room, as tables of input and expected answer.
+//! Tests of NodeResourcesBalancedAllocation.
 
 use serde_json::{Value, json};
 
@@ -39,17 +39,19 @@ fn a_pod_scores_by_how_much_it_evens_out() {
         let scores = scores(resources, pod("a").requests(requests), &cluster);
         assert_eq!(scores, Some(vec![expected]), "{resources:?} {requests:?}");
     };
-    // 93 with the pod, 100 without it. No default stands in for the memory.
+    // The evenness is 93 with the pod and 100 without it. The missing memory request gets no
+    // default.
     check(&[], &[("cpu", "500m")], 71);
     check(&[], &[("cpu", "1"), ("memory", "4Gi")], 75);
     check(&[], &[("cpu", "3")], 56);
-    // No more than everything can be taken.
+    // The requested share of a resource is capped at 100%.
     check(&[], &[("cpu", "300")], 56);
-    // From 1/4, 1/4 and 2/4, which is 88, to 2/4 of everything.
+    // The node starts with shares of 1/4, 1/4 and 2/4, an evenness of 88. The pod raises CPU and
+    // memory to 2/4.
     check(&THREE, &[("cpu", "1"), ("memory", "4Gi"), ("a.b/gpu", "0")], 75);
     check(&THREE, &[("cpu", "1"), ("memory", "4Gi"), ("a.b/gpu", "1")], 78);
     check(&["cpu", "a.b/gpu"], &[("cpu", "1"), ("a.b/gpu", "1")], 78);
-    // One resource is always even with itself.
+    // If only one resource is scored, the node is always perfectly balanced.
     check(&["cpu"], &[("cpu", "1")], 75);
     check(&["cpu", "a.b/gpu"], &[("cpu", "1")], 75);
     check(&["cpu", "a.b/none"], &[("cpu", "1"), ("a.b/none", "1")], 75);
@@ -76,7 +78,8 @@ fn what_the_pod_asks_for_as_a_whole_counts() {
     assert_eq!(scores(&[], whole, &cluster()), Some(vec![71]));
 }
 
-/// The score in plain steps; a resource is (offered, taken, asked for).
+/// A simple reference implementation of the score. Each resource is a tuple of the allocatable
+/// amount, the amount in use, and the pod's request.
 fn expected(resources: &[(i64, i64, i64)]) -> i64 {
     let evenness = |with: i64| {
         let offered = resources.iter().filter(|(offer, ..)| *offer != 0);
@@ -105,8 +108,8 @@ fn expected(resources: &[(i64, i64, i64)]) -> i64 {
 
 #[test]
 fn blocks_of_nodes_score_as_single_nodes_would() {
-    // The first nodes are usual, some later ones offer nothing of something, or more than fits
-    // floats.
+    // The first 200 nodes have ordinary amounts. Some later nodes lack a resource, or have amounts
+    // that are too large for the fast path.
     let offers = [7, 64, 1000, 31_999, (1 << 46) + 1, i64::MAX];
     let amounts: Vec<[i64; 4]> = (0..400_usize)
         .map(|n| {

@@ -1,4 +1,4 @@
-//! What has to become free on which node, or which node is missing.
+//! Advises which resources to free on which node, or which node to add.
 
 use serde_json::json;
 
@@ -17,7 +17,7 @@ use crate::steps::Command;
 /// The number of bytes in 1 Mi.
 const MIB: i64 = 1 << 20;
 
-/// What the nodes lack for a pod.
+/// Computes how much of each resource a node lacks for the pod.
 struct Shortages<'a> {
     demands: Vec<Demand<'a>>,
 }
@@ -27,7 +27,7 @@ pub(super) fn advice(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Vec
     let requests = blocked.pod.template.requests.iter();
     let requests = requests.filter(|(name, _)| !plugin.ignored.contains(name));
     let mut shortages = Shortages { demands: demands(requests, view) };
-    // The number of pods is named last.
+    // Move the pod slot to the end, so that messages mention it last.
     shortages.demands.rotate_left(1);
 
     let shares = blocked.nodes.iter().filter_map(|node| Some((shortages.share(node)?, node)));
@@ -60,7 +60,7 @@ pub(super) fn advice(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Vec
     vec![free.because(cause.clone()), add.because(cause)]
 }
 
-/// Even an empty node is too small.
+/// Returns advice for a pod that would not fit on any of the nodes even if they were empty.
 fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
     let requests = blocked.pod.template.requests.iter();
     let requests = requests.filter(|(name, _)| !plugin.ignored.contains(name));
@@ -107,7 +107,7 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
     request_less(blocked, name, wanted).because(cause)
 }
 
-/// Advice to request only what is free on some node.
+/// Advises lowering the pod's request to what is free on some node, or adding a larger node.
 fn request_less(blocked: &BlockedPod<'_>, name: &str, wanted: i64) -> Proposal {
     let demands = demands([(name, wanted)].into_iter(), blocked.view);
     let demand = demands.iter().filter(|demand| demand.resource.is_some());
@@ -123,7 +123,7 @@ fn request_less(blocked: &BlockedPod<'_>, name: &str, wanted: i64) -> Proposal {
     let largest = containers.filter_map(|one| Some((requested(one)?, &one.name))).max();
     let Some((most, container)) = largest else { return larger };
     let less = rounded(name, most - (wanted - free));
-    // A database that gets only a part of what it needs does not work.
+    // Do not advise cutting a request by more than half, because the database would not work.
     if less < most / 2 {
         return larger;
     }
@@ -148,8 +148,8 @@ fn selected(blocked: &BlockedPod<'_>) -> String {
 }
 
 impl Shortages<'_> {
-    /// The largest part of what the node has that would have to become free. None if even the
-    /// empty node is too small.
+    /// Returns the share of the node's capacity that must be freed for the pod, for the resource
+    /// where that share is largest. Returns None if the pod would not fit even on the empty node.
     fn share(&self, node: NodeIndex) -> Option<f64> {
         self.missing(node).try_fold(0.0, |share: f64, (demand, missing)| {
             let has = demand.offer(node);
@@ -187,7 +187,7 @@ fn amount(name: &str, value: i64) -> String {
     }
 }
 
-/// An amount that is not larger and easier to read.
+/// Rounds an amount down to a unit that is easy to read, such as whole CPUs or GiB.
 fn rounded(name: &str, value: i64) -> i64 {
     let unit = match name {
         CPU if value > 1000 => 1000,

@@ -1,4 +1,4 @@
-//! The arguments of NodeResourcesFit: decoded as they are written, then checked.
+//! Decodes and validates the arguments of NodeResourcesFit.
 
 use serde::Deserialize;
 
@@ -13,9 +13,9 @@ use crate::plugins::upstream::shape::{Shape, ShapePoint, validate_shape};
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct NodeResourcesFitArgs {
-    /// Extended resources that the filter leaves aside.
+    /// Extended resources that the filter ignores.
     ignored_resources: Option<Vec<Str>>,
-    /// The same for all extended resources of a domain.
+    /// Name prefixes, such as `example.com`, whose extended resources the filter ignores.
     ignored_resource_groups: Option<Vec<Str>>,
     scoring_strategy: Option<StrategyArgs>,
 }
@@ -25,7 +25,7 @@ pub struct NodeResourcesFitArgs {
 struct StrategyArgs {
     #[serde(rename = "type")]
     kind: Str,
-    /// The resources that count; CPU and memory where there are none.
+    /// The resources to score. The default is CPU and memory.
     resources: Option<Vec<ResourceArgs>>,
     requested_to_capacity_ratio: Option<RatioArgs>,
 }

@@ -1,7 +1,7 @@
-//! Refuses nodes on which too little is left.
+//! Refuses nodes that do not have enough free resources.
 //!
-//! A word of the set of nodes is looked at as a whole, and its nodes that lack the same things are
-//! refused together.
+//! A `NodeSet` is a bit set. The filter handles one machine word of it at a time, and refuses the
+//! nodes of a word that lack the same resources together.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -13,24 +13,24 @@ use crate::model::{Resources, Str, is_extended_resource_name};
 use crate::plugins::demands::{Demand, demands};
 use crate::snapshot::{NodeSet, View};
 
-/// Extended resources that are left aside.
+/// The extended resources that the filter ignores.
 #[derive(Clone, Debug, Default)]
 pub struct Ignored {
     pub resources: BTreeSet<Str>,
     pub groups: BTreeSet<Str>,
 }
 
-/// Asks nodes for everything that a pod takes.
+/// Checks that a node has room for everything that the pod requests.
 #[derive(Debug)]
 pub struct FitFilter<'a> {
     demands: Vec<Demand<'a>>,
 }
 
-/// The nodes of a word that do not meet a demand.
+/// The nodes that lack one resource, as bit masks over one machine word of a `NodeSet`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Shortfall {
     lacking: usize,
-    /// These would not meet it either if they were empty.
+    /// The nodes that would lack the resource even if they were empty.
     hopeless: usize,
 }
 
@@ -68,7 +68,7 @@ impl<'a> FitFilter<'a> {
 
 impl Filter for FitFilter<'_> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
-        // Nodes lack the same few things, so each status is put together once.
+        // Many nodes lack the same resources, so each distinct status is built only once.
         let mut known: Vec<(Vec<Shortfall>, StatusId)> = Vec::new();
         let mut shortfalls = Vec::new();
 
@@ -101,7 +101,7 @@ impl Shortfall {
         let offered = amounts_of_word(&demand.allocatable, position);
         let taken = amounts_of_word(&demand.taken, position);
         let lacking = without_room(&offered, &taken, demand.request);
-        // Pods can always be evicted to make one place.
+        // A lack of pod slots is never hopeless, because evicting a pod frees one.
         if lacking == 0 || demand.resource.is_none() {
             return Self { lacking, hopeless: 0 };
         }
@@ -110,19 +110,20 @@ impl Shortfall {
         Self { lacking, hopeless: hopeless & lacking }
     }
 
-    /// The nodes that fall short in the same way as the one with this bit.
+    /// Returns the mask of the nodes that have the same shortfall as the node at `bit`.
     fn like(self, bit: u32) -> usize {
         let same = |nodes: usize| if nodes >> bit & 1 == 1 { nodes } else { !nodes };
         same(self.lacking) & same(self.hopeless)
     }
 
-    /// The shortfall of the node with this bit, as the first of a word.
+    /// Returns the shortfall of only the node at `bit`, shifted to bit 0.
     fn only(self, bit: u32) -> Self {
         Self { lacking: self.lacking >> bit & 1, hopeless: self.hopeless >> bit & 1 }
     }
 }
 
-/// The part of a column for the nodes of a word. Beyond the end of the column, all amounts are 0.
+/// Returns the amounts in `column` for the nodes of the `NodeSet` word at `position`. Amounts
+/// beyond the end of the column are 0.
 fn amounts_of_word(column: &[i64], position: usize) -> Cow<'_, [i64]> {
     let rest = column.get(position * NodeSet::WORD_BITS..).unwrap_or_default();
     match rest.get(..NodeSet::WORD_BITS) {
@@ -131,7 +132,7 @@ fn amounts_of_word(column: &[i64], position: usize) -> Cow<'_, [i64]> {
     }
 }
 
-/// The nodes of a word that have less than the request left.
+/// Returns a bit mask of the nodes whose free amount is less than `request`.
 fn without_room(offered: &[i64], taken: &[i64], request: i64) -> usize {
     if all_have(offered, taken, request) {
         return 0;
@@ -142,8 +143,8 @@ fn without_room(offered: &[i64], taken: &[i64], request: i64) -> usize {
     lacks.rfold(0, |nodes, lacks| nodes << 1 | usize::from(lacks))
 }
 
-/// Whether all nodes have the request left, which needs no branches. False if an amount is negative
-/// or not below 2^62, so that the subtraction may overflow.
+/// A quick check, without branches, of whether all nodes have `request` free. It also returns false
+/// if an amount is negative or at least 2^62, because the subtraction could then overflow.
 fn all_have(offered: &[i64], taken: &[i64], request: i64) -> bool {
     let mut rests = 0;
     let mut amounts = request;

@@ -1,4 +1,5 @@
-//! NodeResourcesFit: a pod runs where enough is left of what it asks for, best where most is.
+//! NodeResourcesFit: refuses nodes without enough free resources for the pod. By default, it
+//! prefers the nodes with the most free resources.
 
 mod advice;
 mod args;
@@ -44,7 +45,7 @@ pub struct NodeResourcesFit {
 }
 
 impl SetPlugin for NodeResourcesFit {
-    /// Never skips, because every pod takes one of the places for pods.
+    /// Never skips, because even a pod without requests needs one of the node's pod slots.
     fn prepare_filter<'a>(
         &'a self,
         pod: &'a PodInfo,
@@ -68,7 +69,8 @@ impl SetPlugin for NodeResourcesFit {
         Prepared::score(AllocationScore { rule: &self.strategy.rule, resources, nodes })
     }
 
-    /// Only a user chooses another strategy.
+    /// The default strategy, `LeastAllocated`, is only a background score. Any other strategy was
+    /// chosen by the user, and so ranks higher.
     fn score_role(&self, _: &PodInfo) -> ScoreRole {
         match self.strategy.rule {
             ScoringRule::LeastAllocated => ScoreRole::Background,
@@ -120,7 +122,7 @@ impl NodeResourcesFit {
     }
 }
 
-/// Whether a node has come to offer more pods, or more of something that is asked for.
+/// Whether the updated node allows more pods than before, or has more of a requested resource.
 fn offers_more(requests: &Resources, old: &NodeInfo, new: &NodeInfo) -> bool {
     let old_offer = &old.allocatable;
     let new_offer = &new.allocatable;
@@ -128,7 +130,7 @@ fn offers_more(requests: &Resources, old: &NodeInfo, new: &NodeInfo) -> bool {
         || names_of(requests).any(|name| new_offer.get(name) > old_offer.get(name))
 }
 
-/// Whether a pod has come to take less of one of these resources.
+/// Whether the `new` requests are lower than the `old` ones for any of the named resources.
 fn takes_less<'a>(
     mut names: impl Iterator<Item = &'a str>,
     old: &Resources,
@@ -137,7 +139,7 @@ fn takes_less<'a>(
     names.any(|name| old.get(name) > new.get(name))
 }
 
-/// The resources of which some is asked for.
+/// Returns the names of the resources with a request above 0.
 fn names_of(requests: &Resources) -> impl Iterator<Item = &str> {
     requests.iter().filter(|(_, amount)| *amount > 0).map(|(name, _)| name)
 }

@@ -8,31 +8,31 @@ use crate::plugins::upstream::scored_resources::{
 use crate::plugins::upstream::shape::Shape;
 use crate::snapshot::NodeIndex;
 
-/// Amounts below 2^46 have percentages that floats get right: a hundredth part of such an amount is
-/// a whole number of them below 2^53, and a quotient that lies below a whole number, which is at
-/// most 100, lies so far below it that rounding does not reach it.
+/// Floats give exact whole percentages for amounts below 2^46. Such an amount times 100 is below
+/// 2^53, so it is an exact float. And if the true percentage, which is at most 100, is below a
+/// whole number, it is too far below to be rounded up to that number.
 const EXACT_BITS: u32 = 46;
 const EXACT: i64 = 1 << EXACT_BITS;
 
-/// How nodes are scored.
+/// The scoring strategy: a rule, and the weighted resources to which it applies.
 #[derive(Clone, Debug)]
 pub struct Strategy {
     pub rule: ScoringRule,
     pub resources: Vec<ResourceSpec>,
 }
 
-/// How much a resource gives, by what is taken of it.
+/// How the utilization of a resource is turned into a score.
 #[derive(Clone, Debug)]
 pub enum ScoringRule {
-    /// More, the more is left.
+    /// The more of the resource is free, the higher the score.
     LeastAllocated,
-    /// More, the more is taken.
+    /// The more of the resource is requested, the higher the score.
     MostAllocated,
-    /// What a shape says. Where that is nothing, the resource does not count.
+    /// The shape maps utilization to a score. A resource that scores 0 is left out of the mean.
     RequestedToCapacityRatio(Shape),
 }
 
-/// The score of one pod.
+/// Computes the allocation scores of the nodes for one pod.
 #[derive(Debug)]
 pub struct AllocationScore<'a> {
     pub rule: &'a ScoringRule,
@@ -59,8 +59,8 @@ impl Score for AllocationScore<'_> {
 }
 
 impl AllocationScore<'_> {
-    /// Scores a block by the share that `part` is of each capacity. None if an amount is out of the
-    /// ordinary.
+    /// The fast path, which scores a block of nodes by `part(requested, capacity)` as a percentage
+    /// of the capacity. Returns None if an amount is negative or too large, or if a capacity is 0.
     fn score_block(
         &self,
         nodes: &[NodeIndex],
@@ -74,7 +74,7 @@ impl AllocationScore<'_> {
             let block = resource.read(nodes, EXACT_BITS, buffer)?;
             let weight = resource.weight as f64;
             for (lane, sum) in sums.iter_mut().enumerate() {
-                // Only places past the last node can wrap.
+                // The addition can wrap only in the unused lanes after the last node.
                 let requested = to_float(block.taken[lane].wrapping_add(resource.request));
                 let capacity = to_float(block.capacity[lane]);
                 *sum += weight * percent(part(requested, capacity), capacity);
@@ -84,8 +84,9 @@ impl AllocationScore<'_> {
         if weights == 0.0 {
             return None;
         }
-        // Multiplying is faster than dividing. The inverse is rounded, so a result could be just
-        // too low. The sums are whole numbers, so adding a half prevents this.
+        // Multiplying is faster than dividing. But the inverse is rounded, so a result could be
+        // slightly too low and be rounded down. The sums are whole numbers, so adding 0.5 prevents
+        // this.
         let inverse = 1.0 / weights;
         for lane in 0..scores.len().min(BLOCK_NODES) {
             scores[lane] = floor_to_integer((sums[lane] + 0.5) * inverse);
@@ -93,7 +94,7 @@ impl AllocationScore<'_> {
         Some(())
     }
 
-    /// The score of one node, whatever the amounts.
+    /// The slow path, which scores one node and works for amounts of any size.
     fn score_one(&self, node: NodeIndex) -> i64 {
         let mut sum = 0.0;
         let mut weights = 0.0;
@@ -111,7 +112,7 @@ impl AllocationScore<'_> {
 }
 
 impl ScoringRule {
-    /// What a resource gives; none where it does not count.
+    /// Returns the score of one resource, or None if the resource is left out of the mean.
     fn share(&self, requested: i64, capacity: i64) -> Option<f64> {
         let part = match self {
             Self::LeastAllocated if requested > capacity => 0,
@@ -121,7 +122,8 @@ impl ScoringRule {
             }
         };
         let share = match (i64::try_from(part), capacity) {
-            // An amount below 0 is nonsense that one node may tell; it must not fail all pods.
+            // Skip a resource without a positive capacity. One node that reports a negative amount
+            // must not make scheduling fail for all pods.
             (_, ..=0) => return None,
             (Ok(part @ 0..EXACT), 1..EXACT) if part <= capacity => {
                 percent(part as f64, capacity as f64)
@@ -138,7 +140,7 @@ impl ScoringRule {
 
     fn mean(&self, sum: f64, weights: f64) -> i64 {
         let mean = sum / weights;
-        // Without any resource that counts this is no number, which becomes 0.
+        // If no resource was scored, the mean is NaN, which the cast turns into 0.
         match self {
             Self::RequestedToCapacityRatio(_) => mean.round() as i64,
             Self::LeastAllocated | Self::MostAllocated => mean as i64,
@@ -146,12 +148,12 @@ impl ScoringRule {
     }
 }
 
-/// What is left, if anything is.
+/// Returns the free amount, or 0 if more than the capacity is requested.
 fn left(requested: f64, capacity: f64) -> f64 {
     larger(capacity - requested, 0.0)
 }
 
-/// Rounded down, of amounts below [`EXACT`].
+/// Returns `part` as a percentage of `whole`, rounded down. Both must be below [`EXACT`].
 fn percent(part: f64, whole: f64) -> f64 {
     floor(part * 100.0 / whole)
 }

@@ -1,4 +1,4 @@
-//! The rules of this room, as tables of input and expected answer.
+//! Tests of NodeResourcesFit.
 
 mod filtering;
 mod scoring;
@@ -14,7 +14,7 @@ fn plugin(args: Value) -> NodeResourcesFit {
     args.compile().unwrap()
 }
 
-/// Amounts around which arithmetic changes: of floats, of an i64, and of nothing at all.
+/// Boundary values: amounts near 0, near the limits of exact floats, and near `i64` overflow.
 const EDGES: [i64; 12] = [
     0,
     1,

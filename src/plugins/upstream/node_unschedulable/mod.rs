@@ -1,4 +1,4 @@
-//! NodeUnschedulable: cordoned nodes take only pods that tolerate it.
+//! NodeUnschedulable: a cordoned node accepts only pods that tolerate the `unschedulable` taint.
 
 #[cfg(test)]
 mod tests;
@@ -33,7 +33,7 @@ pub const REGISTRATION: Registration = Registration {
 #[derive(Debug)]
 pub struct NodeUnschedulable;
 
-/// Refuses the nodes of this set.
+/// A filter that refuses the cordoned nodes in this set.
 struct Cordoned<'a>(Cow<'a, NodeSet>);
 
 impl SetPlugin for NodeUnschedulable {

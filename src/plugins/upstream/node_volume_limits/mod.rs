@@ -1,4 +1,4 @@
-//! NodeVolumeLimits: a node takes no more volumes of a driver than the driver says.
+//! NodeVolumeLimits: refuses nodes on which the pod would exceed a CSI driver's volume limit.
 
 #[cfg(test)]
 mod tests;
@@ -19,7 +19,7 @@ use crate::steps::Action;
 pub const NAME: &str = "NodeVolumeLimits";
 
 const REASON: &str = "node(s) exceed max volume count";
-/// Comes after the name of the driver.
+/// The end of the reason for a missing driver. The driver's name is put before it.
 const REASON_NO_DRIVER: &str = " CSI driver is not installed on the node";
 
 pub const REGISTRATION: Registration = Registration {
@@ -39,13 +39,14 @@ pub struct NodeVolumeLimits;
 
 struct LimitFilter<'a> {
     view: &'a View<'a>,
-    /// What is refused whatever the node: the pod's volumes cannot be counted.
+    /// Set if the pod's volumes cannot be counted. All nodes are then refused with this status.
     uncountable: Option<Status>,
     /// The pod's volumes.
     volumes: BTreeSet<VolumeId>,
-    /// Drivers of which the pod keeps off nodes that do not have them.
+    /// The pod's drivers that forbid scheduling a pod to a node on which they are not installed.
     demanded: BTreeSet<Str>,
-    /// What comes and goes in this view: by how many pods of a node more a volume is used.
+    /// The hypothetical changes of the view: for each node and volume, how many more pods use the
+    /// volume there. The number is negative if pods are removed.
     changes: BTreeMap<NodeIndex, BTreeMap<VolumeId, i64>>,
 }
 
@@ -82,7 +83,7 @@ impl SetPlugin for NodeVolumeLimits {
 
     fn hint(&self, pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
         Hint::queue_if(match event {
-            // Its CSINode may be known already.
+            // The CSINode of the new node may have arrived earlier, so no other event may follow.
             ClusterEvent::NodeAdded(_) => true,
             ClusterEvent::PodRemoved(gone) => gone.volumes.iter().any(counts),
             ClusterEvent::Storage(StorageEvent::NodeDrivers(change)) => takes_more(change),
@@ -163,7 +164,7 @@ impl Filter for LimitFilter<'_> {
 }
 
 impl LimitFilter<'_> {
-    /// The nodes that may be refused. The others have room for all volumes of the pod.
+    /// Returns the nodes that need a full check. The others have room for all volumes of the pod.
     fn in_question(&self, nodes: &NodeSet) -> NodeSet {
         if !self.demanded.is_empty() || nodes.len() == 1 {
             return nodes.clone();
@@ -174,14 +175,14 @@ impl LimitFilter<'_> {
         short.chain(self.changes.keys().copied()).filter(|node| nodes.contains(*node)).collect()
     }
 
-    /// The pod's volumes that count on a node. Kinds of volumes that drivers have taken over count
-    /// where drivers tell of themselves.
+    /// Returns the pod's volumes that count towards a node's limits. In-tree volumes that were
+    /// migrated to CSI count only if the node has a CSINode, that is, if `drivers` is set.
     fn counted(&self, drivers: Option<&NodeDrivers>) -> impl Iterator<Item = &VolumeId> {
         let told = drivers.is_some();
         self.volumes.iter().filter(move |volume| told || !volume.in_tree)
     }
 
-    /// Whether a driver would have more volumes on the node than it takes there.
+    /// Whether the pod would bring any driver over its volume limit on this node.
     fn exceeds(&self, node: NodeIndex, drivers: &NodeDrivers) -> bool {
         let attached = self.view.volumes().attached(&drivers.name);
         let changes = self.changes.get(&node);
@@ -192,8 +193,8 @@ impl LimitFilter<'_> {
         };
         drivers.drivers.iter().filter_map(|(driver, limit)| Some((driver, (*limit)?))).any(
             |(driver, limit)| {
-                // A volume that is attached and that no pod uses yet counts twice, as upstream
-                // has it: once as attached and once as new.
+                // As in kube-scheduler, a volume that is attached but not used by any pod is
+                // counted twice: once as attached and once as new.
                 let of_driver = |volume: &&VolumeId| volume.driver == *driver;
                 let new = self.counted(Some(drivers)).filter(of_driver);
                 let new = new.filter(|volume| users(volume) <= 0).count();
@@ -219,7 +220,7 @@ impl LimitFilter<'_> {
     }
 }
 
-/// Whether the volume may count as one of a driver.
+/// Whether the volume may count towards the limit of a CSI driver.
 fn counts(volume: &PodVolume) -> bool {
     match volume {
         PodVolume::Claim(_) | PodVolume::Ephemeral(_) => true,
@@ -227,7 +228,7 @@ fn counts(volume: &PodVolume) -> bool {
     }
 }
 
-/// Why a pod's volumes cannot be counted.
+/// Returns why the pod's volumes cannot be counted, such as a missing claim. None if they can.
 fn uncountable(pod: &PodInfo, view: &View<'_>) -> Option<Status> {
     pod.volumes.iter().find_map(|volume| {
         let Some((name, ephemeral)) = volume.claim() else {
@@ -249,7 +250,7 @@ fn uncountable(pod: &PodInfo, view: &View<'_>) -> Option<Status> {
     })
 }
 
-/// Whether a node takes more volumes of some driver than before, or was not known of.
+/// Whether a CSINode is new, or has changed so that some driver allows more volumes than before.
 fn takes_more(change: &ChangedObject<'_, NodeDrivers>) -> bool {
     let Some(old) = change.old else {
         return true;

@@ -11,10 +11,10 @@ use crate::snapshot::{NodeInfo, PodInfo, Snapshot};
 use crate::testing::storage::{claim, class, csi_node, volume};
 use crate::testing::{PodBuilder, node, pod};
 
-/// A node that takes so many volumes of driver `d`, with these pods on it. Claim `cN` is bound to
-/// volume `vN` with handle `hN`; claim `new` waits and will be made by `d`.
+/// A cluster whose node `n` runs `pods`, and allows `limit` volumes of driver `d`. Claim `cN` is
+/// bound to volume `vN` with handle `hN`. Claim `new` is unbound, and `d` will provision it.
 fn full(limit: Option<i32>, pods: impl IntoIterator<Item = PodBuilder>) -> Snapshot {
-    // With a second node, the filter first asks which nodes are nearly full.
+    // The second node makes the filter use its shortcut, which checks only nearly full nodes.
     let mut snapshot = cluster([node("n"), node("empty")], pods.into_iter().map(|pod| pod.on("n")));
     let names = ["1", "2", "3"];
     let volumes =
@@ -64,7 +64,7 @@ fn attached_volumes_count_beside_those_of_pods() {
     assert!(!refuses(&snapshot, pod("p").claim("c3")));
     attach(&mut snapshot, "y", "v2");
     assert!(refuses(&snapshot, pod("p").claim("c3")));
-    // What is attached and used by nobody counts twice for whoever comes to use it.
+    // A volume that is attached but unused is counted twice for a new pod that uses it.
     assert!(refuses(&snapshot, pod("p").claim("c2")));
     snapshot.volumes.remove_attachment(&"y".into());
     assert!(!refuses(&snapshot, pod("p").claim("c3")));

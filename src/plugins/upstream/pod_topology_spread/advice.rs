@@ -1,9 +1,9 @@
-//! Which spread constraint has to give way.
+//! Advises which topology spread constraint to relax so that a pending pod fits.
 
 use super::constraints::SCHEDULE_ANYWAY;
 use crate::framework::{Advice, BlockedPod, Effort};
 
-/// So many constraints are tried: each is one run of all filters.
+/// The most constraints for which advice is tried. Each try runs all filters.
 const CONSTRAINTS_TRIED_MAX: usize = 16;
 
 pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
@@ -23,7 +23,7 @@ pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
         let advice = blocked.change_pod(Effort::Rule, text, |pod| {
             let constraint = &mut pod.spec.topology_spread_constraints[position];
             constraint.when_unsatisfiable = SCHEDULE_ANYWAY.into();
-            // The API server accepts it only with DoNotSchedule.
+            // The API server accepts `minDomains` only with `DoNotSchedule`.
             constraint.min_domains = None;
         });
         let cause = match &unlabelled {
@@ -35,7 +35,8 @@ pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
     advice.collect()
 }
 
-/// A constraint refuses each node without its label.
+/// Advises labelling the nodes if none of the refused nodes has the topology `key`. A hard
+/// constraint refuses every node without its key.
 fn missing_label(blocked: &BlockedPod<'_>, key: &str) -> Option<Advice> {
     let nodes = blocked.view.nodes();
     let lacks = |node| !nodes.info(node).labels.contains_key(key);

@@ -10,20 +10,21 @@ use crate::model::is_label_key;
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PodTopologySpreadArgs {
-    /// Constraints for pods that state none, without selectors: these come from the Services and
-    /// the controller of each pod. Only with `defaultingType: List`.
+    /// The constraints for pods that have none of their own. They must have no selector, because it
+    /// is derived from each pod's Services and controller. Allowed only with
+    /// `defaultingType: List`.
     pub default_constraints: Vec<TopologySpreadConstraint>,
     pub defaulting_type: DefaultingType,
 }
 
-/// Where the constraints of pods that state none come from.
+/// Where the default constraints come from, for pods that have none of their own.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 pub enum DefaultingType {
-    /// Soft constraints over hosts and zones.
+    /// Use the built-in soft constraints over hosts and zones.
     #[default]
     #[serde(alias = "")]
     System,
-    /// What `defaultConstraints` says.
+    /// Use the constraints in `defaultConstraints`.
     List,
 }
 

@@ -1,4 +1,5 @@
-//! The constraints of a pod: its own, or the defaults over the pods that belong with it.
+//! Finds the spread constraints of a pod: its own, or else the default constraints, applied to the
+//! pods of its Services and its controller.
 
 use std::collections::BTreeSet;
 
@@ -16,20 +17,21 @@ use crate::snapshot::{MapSelector, NamespaceScope, Owners, PodInfo, PodQuery, Vi
 pub const DO_NOT_SCHEDULE: &str = "DoNotSchedule";
 pub const SCHEDULE_ANYWAY: &str = "ScheduleAnyway";
 
-/// A constraint ready to be counted.
+/// A topology spread constraint with a compiled selector and with defaults filled in.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Constraint {
     pub max_skew: i32,
     pub topology_key: Str,
     pub selector: Selector,
     pub min_domains: i32,
-    /// Whether only nodes count that the pod's node selector and required node affinity allow.
+    /// Whether to count only the nodes that match the pod's node selector and required node
+    /// affinity.
     pub honors_affinity: bool,
-    /// Whether only nodes count of which the pod tolerates all taints.
+    /// Whether to count only the nodes whose taints the pod tolerates.
     pub honors_taints: bool,
 }
 
-/// Why no constraints can be made of what is stated.
+/// Why the constraints of a pod cannot be compiled.
 #[derive(Debug, Error)]
 pub enum ConstraintError {
     #[error(transparent)]
@@ -42,7 +44,7 @@ pub enum ConstraintError {
 }
 
 impl PodTopologySpread {
-    /// The constraints of one kind that hold for a pod.
+    /// Returns the pod's constraints, or the default ones, whose `whenUnsatisfiable` is `action`.
     pub fn constraints(
         &self,
         pod: &PodInfo,
@@ -63,7 +65,8 @@ impl PodTopologySpread {
         Ok(constraints)
     }
 
-    /// The same, but defaults still without the selector that comes from Services and owners.
+    /// Like `constraints`, but does not give default constraints the selector that is derived from
+    /// the pod's Services and controller.
     pub fn stated(&self, pod: &PodInfo, action: &str) -> Result<Vec<Constraint>, SelectorError> {
         let constraints = if self.defaults_hold_for(pod) {
             &self.defaults
@@ -79,8 +82,9 @@ impl PodTopologySpread {
 }
 
 impl Constraint {
-    /// The pods that are counted. Before 1.38, an empty selector counts no pod, although the
-    /// incoming pod matches it.
+    /// Returns the query for the pods that this constraint counts, or None if it counts no pods.
+    /// Before Kubernetes 1.38, an empty selector counts no pods, although the incoming pod matches
+    /// it.
     pub fn counted(&self, pod: &PodInfo, view: &View<'_>) -> Option<PodQuery> {
         if (self.selector.is_everything() && !view.snapshot().has_rules_of_1_38())
             || self.selector.is_nothing()
@@ -115,7 +119,8 @@ pub(super) fn compile(
     compiled.collect()
 }
 
-/// The selector, narrowed to pods that agree with this one in `matchLabelKeys`.
+/// Compiles the constraint's selector, and narrows it to the pods that have the incoming pod's
+/// values for the labels in `matchLabelKeys`.
 fn selector(
     constraint: &api::TopologySpreadConstraint,
     pod_labels: &Labels,
@@ -130,8 +135,8 @@ fn equals(key: &Str, value: &Str) -> Requirement {
     Requirement::new(key.clone(), Operator::Equals, vec![value.clone()])
 }
 
-/// What the Services that select the pod and the controller that owns it select together; the
-/// selector of everything if there are none.
+/// Combines the selectors of the pod's controller and of the Services that select the pod. If there
+/// are none, the result matches every pod.
 fn default_selector(pod: &PodInfo, owners: &Owners) -> Result<Selector, ConstraintError> {
     let selects =
         |map: &&MapSelector| map.iter().all(|(key, value)| pod.labels.get(key) == Some(value));

@@ -1,4 +1,5 @@
-//! Hard constraints: no domain may have more pods than the emptiest one by more than the skew.
+//! The filter for hard constraints: a domain may have at most `maxSkew` more matching pods than the
+//! emptiest domain.
 
 use std::sync::Arc;
 
@@ -8,7 +9,7 @@ use super::{REASON_LABEL, REASON_SKEW};
 use crate::framework::{Filter, Refusals, Status};
 use crate::snapshot::{DomainSums, NodeSet, PodInfo, TopologyColumn, View};
 
-/// The hard constraints of a pod, counted.
+/// The hard constraints of a pod, each with the number of matching pods in each domain.
 pub struct SpreadFilter {
     counted: Vec<Counted>,
 }
@@ -16,7 +17,7 @@ pub struct SpreadFilter {
 struct Counted {
     /// The pods that match, by domain.
     pods: DomainSums,
-    /// How many of them a domain may have before the new pod comes.
+    /// The most matching pods that a domain may already have and still accept the new pod.
     limit: i64,
 }
 
@@ -51,7 +52,8 @@ impl Filter for SpreadFilter {
     }
 }
 
-/// Each hard constraint that a pod states, with the nodes whose domains and pods it counts.
+/// Returns each of the pod's own hard constraints, with the nodes that the constraint includes when
+/// it counts domains and pods.
 pub(crate) fn counted_nodes(pod: &PodInfo, view: &View<'_>) -> Vec<(Constraint, NodeSet)> {
     let stated = &pod.spec.topology_spread_constraints;
     let constraints = compile(stated, &pod.labels, DO_NOT_SCHEDULE).unwrap_or_default();
@@ -65,8 +67,9 @@ pub(crate) fn counted_nodes(pod: &PodInfo, view: &View<'_>) -> Vec<(Constraint, 
     counted.collect()
 }
 
-/// The nodes whose domains and pods count: those that have the keys of all hard constraints and
-/// that the policies of this one include. None if these are all that have its key.
+/// Returns the nodes that `constraint` includes when it counts domains and pods. They must have the
+/// topology keys of all hard constraints, and pass this constraint's inclusion policies. Returns
+/// None if every node with this constraint's key is included.
 fn eligible(
     column: &TopologyColumn,
     all: &[Arc<TopologyColumn>],
@@ -100,8 +103,8 @@ fn count(
             }
         }
     }
-    // A pod that is only supposed to come or go changes the counts in kube-scheduler even if it is
-    // being deleted or the selector is that of everything.
+    // As in kube-scheduler, a pod that the view hypothetically adds or removes changes the counts
+    // even if it is terminating, or if the selector is empty.
     for (other, node, comes) in view.changes() {
         let matches =
             other.key.namespace == pod.key.namespace && constraint.selector.matches(&other.labels);
@@ -125,7 +128,7 @@ fn least(pods: &DomainSums, constraint: &Constraint, eligible: Option<&NodeSet>)
     }
     let least = pods.touched().iter().map(|domain| pods.get(*domain)).min();
     match least {
-        // Without any domain nothing is too much, as far as the other side can count.
+        // Without any domain, there is no limit. kube-scheduler uses `i32::MAX` for that.
         None if domains == 0 => i32::MAX.into(),
         None => 0,
         Some(least) if pods.nonzero() < domains => least.min(0),

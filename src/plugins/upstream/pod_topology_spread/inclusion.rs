@@ -1,12 +1,13 @@
-//! Which nodes count for a constraint: the inclusion policies.
+//! Applies `nodeAffinityPolicy` and `nodeTaintsPolicy`, which decide the nodes that a constraint
+//! includes.
 
 use super::constraints::Constraint;
 use crate::plugins::eligibility::{nodes_with_untolerated_taints, nodes_without_affinity};
 use crate::plugins::upstream::node_unschedulable;
 use crate::snapshot::{NodeSet, PodInfo, View};
 
-/// The nodes that the inclusion policies leave out for one pod. Each is worked out only where a
-/// constraint asks for it and it can leave anything out.
+/// The nodes that the inclusion policies exclude for one pod. Each set is computed only if a
+/// constraint honors its policy, and is None if the policy cannot exclude any node.
 #[derive(Debug, Default)]
 pub struct Inclusion {
     /// The nodes that the pod's node selector and required node affinity do not allow.
@@ -30,7 +31,8 @@ impl Inclusion {
         }
     }
 
-    /// The nodes that do not count for the constraint, as sets that may overlap.
+    /// Returns the nodes that the constraint's inclusion policies exclude, as sets that may
+    /// overlap.
     pub fn left_out(&self, constraint: &Constraint) -> impl Iterator<Item = &NodeSet> {
         let unwanted = self.unwanted.as_ref().filter(|_| constraint.honors_affinity);
         let tainted = self.tainted.as_ref().filter(|_| constraint.honors_taints);

@@ -1,4 +1,4 @@
-//! PodTopologySpread: the pods that a selector picks spread evenly over topology domains.
+//! PodTopologySpread: spreads the pods that match a selector evenly over topology domains.
 
 mod advice;
 mod args;
@@ -41,9 +41,10 @@ pub const REGISTRATION: Registration = Registration {
 
 #[derive(Debug)]
 pub struct PodTopologySpread {
-    /// The constraints of pods that state none.
+    /// The default constraints, for pods that have none of their own.
     defaults: Vec<TopologySpreadConstraint>,
-    /// With the system's defaults nodes without a zone are spread over, too.
+    /// Whether `defaults` are the built-in ones. With these, nodes without a zone label are scored
+    /// too.
     system_defaults: bool,
 }
 

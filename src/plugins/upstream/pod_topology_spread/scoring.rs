@@ -1,4 +1,4 @@
-//! Soft constraints: the fewer matching pods a node's domains have, the better.
+//! The score for soft constraints: the fewer matching pods a node's domains have, the better.
 
 use std::sync::Arc;
 
@@ -9,28 +9,30 @@ use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, TopologyColumn, View}
 
 const HOSTNAME: &str = "kubernetes.io/hostname";
 
-/// The soft constraints of a pod, counted.
+/// The soft constraints of a pod, each with the number of matching pods in each domain.
 pub struct SpreadScore<'a> {
     nodes: &'a [NodeIndex],
-    /// For each node whether it is left aside because it lacks a key; empty if none does.
+    /// For each node in `nodes`, whether it is ignored because it lacks a topology key. Empty if no
+    /// node is ignored.
     ignored: Vec<bool>,
     terms: Vec<ConstraintScore>,
-    /// The nodes that have all keys and no pod that a hostname constraint counts.
+    /// The nodes that have all topology keys, and no pod that matches a hostname constraint.
     vacant: NodeSet,
 }
 
 /// What one constraint adds to the score of a node.
 struct ConstraintScore {
     column: Arc<TopologyColumn>,
-    /// By domain, or by node for the hostname constraint: each node counts by itself there.
+    /// The number of matching pods, indexed by domain. For a hostname constraint, it is indexed by
+    /// node.
     counts: Vec<u32>,
     by_node: bool,
     weight: f64,
     base: f64,
 }
 
-/// Numbers the domains of a column once more, with one for the nodes that lack the key. They are
-/// one domain with those whose value is empty.
+/// Gives each domain of a topology key a number, with an extra number for the nodes that lack the
+/// key. If some nodes have an empty value for the key, the two kinds share one number.
 struct Slots<'a> {
     column: &'a TopologyColumn,
     lacking: usize,
@@ -38,7 +40,8 @@ struct Slots<'a> {
 }
 
 impl<'a> SpreadScore<'a> {
-    /// `needs_all_keys` leaves nodes aside that lack the key of any constraint.
+    /// Counts the matching pods. If `needs_all_keys` is true, nodes that lack the topology key of
+    /// any constraint are ignored.
     pub fn new(
         pod: &PodInfo,
         view: &View<'_>,
@@ -82,7 +85,8 @@ impl<'a> SpreadScore<'a> {
 
 impl Score for SpreadScore<'_> {
     fn score(&self, scores: &mut [i64]) {
-        // With one key besides the hostname, all vacant nodes of a domain have the same score.
+        // If there is only one topology key besides the hostname, all nodes of a domain that are in
+        // `vacant` have the same score. So that score is computed once per domain.
         let wider: Vec<_> = self.terms.iter().filter(|term| !term.by_node).collect();
         let column = if let [only] = *wider { &*only.column } else { &TopologyColumn::default() };
         let mut of_domain = vec![None; column.len()];
@@ -98,7 +102,8 @@ impl Score for SpreadScore<'_> {
         }
     }
 
-    /// The node with the lowest score gets the most; a highest score of 0 gives all nodes 100.
+    /// Reverses the scores, so that the node with the fewest matching pods gets 100. If all raw
+    /// scores are 0, all nodes get 100. Ignored nodes get 0.
     fn normalize(&self, scores: &mut [i64]) {
         let counting = scores
             .iter()
@@ -117,27 +122,28 @@ impl Score for SpreadScore<'_> {
     }
 }
 
-/// As [`f64::round`], which is a slow call on processors without an instruction for it.
+/// Rounds like [`f64::round`], which is slow on processors without a rounding instruction.
 fn round(value: f64) -> i64 {
     let whole = value as i64;
     let rest = value - whole as f64;
     whole.saturating_add(i64::from(rest >= 0.5) - i64::from(rest <= -0.5))
 }
 
-/// What all constraints of a pod are counted with.
+/// The inputs that are needed to count the matching pods for each constraint of a pod.
 struct SpreadCounter<'a, 'v> {
     pod: &'a PodInfo,
     view: &'a View<'v>,
     nodes: &'a [NodeIndex],
-    /// The nodes that have every key they need to have.
+    /// The nodes that have all required topology keys.
     complete: NodeSet,
-    /// How many of `nodes` are complete.
+    /// How many of `nodes` are in `complete`.
     scored: usize,
     inclusion: Inclusion,
 }
 
 impl SpreadCounter<'_, '_> {
-    /// Also takes the nodes that have matching pods out of `vacant`, for a hostname constraint.
+    /// Counts the matching pods for one constraint. For a hostname constraint, this also removes
+    /// the nodes with matching pods from `vacant`.
     fn term(
         &self,
         constraint: &Constraint,
@@ -149,13 +155,15 @@ impl SpreadCounter<'_, '_> {
             true => self.by_node(constraint, vacant),
             false => self.by_domain(constraint, &column),
         };
-        // The same numbers in the same order as in Go, whose logarithm is that of libm.
+        // To get the same bits as kube-scheduler, use the same operations in the same order, and
+        // libm's logarithm, which equals Go's.
         let weight = libm::log((size + 2) as f64);
         let base = f64::from(constraint.max_skew.wrapping_sub(1));
         ConstraintScore { column, counts, by_node, weight, base }
     }
 
-    /// The matching pods of every node, whatever the policies say, and the number of nodes.
+    /// Returns the number of matching pods on each node, and the number of scored nodes. The
+    /// inclusion policies are ignored.
     fn by_node(&self, constraint: &Constraint, vacant: &mut NodeSet) -> (Vec<u32>, usize) {
         let mut counts = vec![0; self.view.nodes().places()];
         if let Some(query) = constraint.counted(self.pod, self.view) {
@@ -167,7 +175,8 @@ impl SpreadCounter<'_, '_> {
         (counts, self.scored)
     }
 
-    /// The matching pods of every domain that a scored node lies in, and the number of these.
+    /// Returns the number of matching pods in each domain that has a scored node, and the number of
+    /// such domains.
     fn by_domain(&self, constraint: &Constraint, column: &TopologyColumn) -> (Vec<u32>, usize) {
         let slots = Slots::of(column, &self.complete);
         let mut seen = vec![false; column.len() + 1];

@@ -1,4 +1,4 @@
-//! The rules of this room, as tables of input and expected answer.
+//! Tests of PodTopologySpread.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ fn cluster(pods: impl IntoIterator<Item = PodBuilder>) -> Snapshot {
     fixture::cluster(nodes, pods)
 }
 
-/// A pod with this label on each of the nodes.
+/// Returns one pod with the labels `DB` on each of these nodes.
 fn on(nodes: &[&str]) -> Vec<PodBuilder> {
     let pods = nodes.iter().enumerate();
     pods.map(|(number, node)| pod(&format!("db-{number}")).labels(DB).on(node)).collect()
@@ -57,9 +57,9 @@ fn no_domain_gets_more_than_the_skew_above_the_emptiest() {
     check_filter(&cluster(on(&["n1", "n2", "n3", "n4"])), hard(ZONE), "n1! n2! n5-");
     check_filter(&cluster(on(&["n1"])), with(hard(ZONE), |c| c.max_skew = 2), "n5-");
     check_filter(&cluster(on(&["n1"])), hard(HOST), "n1!");
-    // The pod does not count where its own selector does not pick it.
+    // The incoming pod adds nothing to the skew if it does not match its own selector.
     check_filter(&cluster(on(&["n1"])), hard(ZONE).labels(&[]), "n5-");
-    // The first constraint that is violated is the reason.
+    // The first violated constraint provides the reported reason.
     let both = hard(HOST).spread(1, ZONE, "DoNotSchedule", DB);
     check_filter(&cluster(on(&["n1"])), both, "n1! n2! n5-");
 }
@@ -86,7 +86,7 @@ fn a_node_counts_as_the_policies_and_all_hard_keys_say() {
     let honors_taints = |policy: &'static str| {
         with(hard(ZONE), move |c| c.node_taints_policy = Some(policy.into()))
     };
-    // Zone c is the emptiest, but nobody can go there.
+    // Zone c is the emptiest, but its only node is tainted.
     let full = cluster(on(&["n1", "n3"]));
     check_filter(&full, honors_taints("Ignore"), "n1! n2! n3! n5-");
     check_filter(&full, honors_taints("Honor"), "n5-");
@@ -96,7 +96,7 @@ fn a_node_counts_as_the_policies_and_all_hard_keys_say() {
     check_filter(&full, selecting(), "n5-");
     let ignoring = with(selecting(), |c| c.node_affinity_policy = Some("Ignore".into()));
     check_filter(&full, ignoring, "n1! n2! n3! n5-");
-    // n5 lacks a key of one constraint, so that its pods count for none.
+    // n5 lacks the topology key of one constraint, so no constraint counts its pods.
     let lacking = cluster(on(&["n5"]));
     check_filter(&lacking, hard(HOST), "n5!");
     check_filter(&lacking, hard(HOST).spread(9, ZONE, "DoNotSchedule", DB), "n5-");
@@ -155,9 +155,9 @@ fn check_score(
 fn soft_constraints_prefer_domains_with_few_pods() {
     let soft = |key| pod("a").labels(DB).spread(1, key, "ScheduleAnyway", DB);
     let cluster = cluster(on(&["n1", "n2", "n3"]));
-    // 2, 1 and 0 pods times ln(3 + 2); n5 has no zone and is left aside.
+    // The zones have 2, 1 and 0 pods, each weighted by ln(3 + 2). n5 has no zone and is ignored.
     check_score(&cluster, json!({}), soft(ZONE), [3, 3, 2, 0, 0], [0, 0, 33, 100, 0]);
-    // One pod times ln(5 + 2).
+    // n1, n2 and n3 each have one pod, weighted by ln(5 + 2).
     check_score(&cluster, json!({}), soft(HOST), [2, 2, 2, 0, 0], [0, 0, 0, 100, 100]);
     let nobody = pod("a").spread(1, ZONE, "ScheduleAnyway", &[("app", "web")]);
     check_score(&cluster, json!({}), nobody, [0; 5], [100, 100, 100, 100, 0]);
@@ -176,7 +176,8 @@ fn pods_without_constraints_spread_with_those_that_services_and_owners_pick_with
     };
     cluster.owners.services.insert(key("db"), map(DB));
     cluster.owners.services.insert(key("web"), map(&[("app", "web")]));
-    // Hosts: pods times ln(5 + 2) plus 2; zones, of which lacking one is another: ln(4 + 2) plus 4.
+    // The host term is pods * ln(5 + 2) + 2. The zone term is pods * ln(4 + 2) + 4, where "no zone"
+    // is the fourth zone.
     check_score(&cluster, json!({}), db(), [10, 8, 13, 6, 2], [38, 53, 15, 69, 100]);
     let web = db().labels(&[("app", "api")]);
     assert_eq!(fixture::score(&plugin(json!({})), web, &cluster), Scored::Skipped);

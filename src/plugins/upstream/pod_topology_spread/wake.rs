@@ -1,4 +1,4 @@
-//! What may help a pod that hard constraints have refused.
+//! Decides which events may help a pod that hard spread constraints have refused.
 
 use super::PodTopologySpread;
 use super::constraints::{Constraint, DO_NOT_SCHEDULE};
@@ -7,16 +7,17 @@ use crate::model::{Labels, SelectorError};
 use crate::plugins::eligibility::RequiredNodeAffinity;
 use crate::snapshot::{NodeInfo, PodInfo};
 
-/// The hard constraints of a waiting pod, in view of events.
+/// The hard constraints of a pending pod, prepared for deciding whether an event may help it.
 pub struct Wake<'a> {
     pod: &'a PodInfo,
     constraints: Vec<Constraint>,
-    /// Defaults, of which the selector is not known here: it may be any.
+    /// Whether the constraints are defaults. Their selector is not known here, so it is assumed to
+    /// match any pod.
     defaulted: bool,
 }
 
-/// Whether the event is about a pod of another namespace, which cannot help. Asked first because
-/// most events are, and reading constraints costs more.
+/// Whether the event is about a pod in another namespace, which cannot help. This is checked first,
+/// because it is true for most events and is cheaper than compiling the constraints.
 pub fn is_of_other_namespace(pod: &PodInfo, event: &ClusterEvent<'_>) -> bool {
     match event {
         ClusterEvent::PodPlaced(other)
@@ -60,7 +61,7 @@ impl<'a> Wake<'a> {
         }
     }
 
-    /// Whether the node has every key, so that its domains and pods may count.
+    /// Whether the node has the topology keys of all constraints. Other nodes are never counted.
     fn counts(&self, node: &NodeInfo) -> bool {
         let mut keys = self.constraints.iter().map(|one| &one.topology_key);
         keys.all(|key| node.labels.contains_key(key))
@@ -77,7 +78,8 @@ impl<'a> Wake<'a> {
         }
     }
 
-    /// Whether the node counts where the node selector and the node affinity of the pod matter.
+    /// Whether `nodeAffinityPolicy` includes the node: either no constraint honors the pod's node
+    /// selector and node affinity, or the node matches them.
     fn is_wanted(&self, node: &NodeInfo) -> bool {
         let required = RequiredNodeAffinity::of(&self.pod.spec);
         self.constraints.iter().all(|constraint| !constraint.honors_affinity)
@@ -89,7 +91,7 @@ impl<'a> Wake<'a> {
         self.defaulted || selectors.any(|selector| selector.matches(labels))
     }
 
-    /// Whether a pod has come under a constraint, or out of it, by a change of its labels.
+    /// Whether a change of labels has made a pod start or stop matching a constraint's selector.
     fn relabelled(&self, old: &PodInfo, new: &PodInfo) -> bool {
         let mut selectors = self.constraints.iter().map(|one| &one.selector);
         old.labels != new.labels

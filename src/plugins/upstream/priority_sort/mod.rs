@@ -1,4 +1,5 @@
-//! PrioritySort: pods of higher priority first, and of equal ones the one that waits the longest.
+//! PrioritySort: sorts the queue by priority, and pods of equal priority by how long they have
+//! waited.
 
 #[cfg(test)]
 mod tests;

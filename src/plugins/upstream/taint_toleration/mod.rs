@@ -25,7 +25,7 @@ use crate::steps::{Command, Step};
 pub const NAME: &str = "TaintToleration";
 
 const REASON: &str = "node(s) had untolerated taint(s)";
-/// For advice, so many different sets of taints are tried: each is one run of all filters.
+/// The most distinct sets of taints for which advice is tried. Each try runs all filters.
 const TAINTS_TRIED_MAX: usize = 8;
 
 pub const REGISTRATION: Registration = Registration {
@@ -43,10 +43,11 @@ pub const REGISTRATION: Registration = Registration {
 #[derive(Debug)]
 pub struct TaintToleration;
 
-/// Refuses the nodes of these sets, which share no node.
+/// A filter that refuses the nodes in these disjoint sets.
 struct Tainted<'a>(Vec<&'a NodeSet>);
 
-/// Counts soft taints: for each set of nodes, how many of theirs the pod does not tolerate.
+/// For each set of nodes with the same taints, the number of `PreferNoSchedule` taints that the pod
+/// does not tolerate.
 struct SoftTaints<'a> {
     counts: Vec<(&'a NodeSet, i64)>,
     nodes: &'a [NodeIndex],
@@ -129,7 +130,8 @@ impl SetPlugin for TaintToleration {
         }
 
         let count = sets.len();
-        // A pod belongs on the control plane only if its data is on no other node.
+        // Advise using a control plane node only if it is the only node that can access the pod's
+        // volumes.
         let has_volume_on = |node: NodeIndex| {
             let nodes = blocked.view.nodes().present().clone();
             blocked.volumes_at.is_some()
@@ -188,11 +190,13 @@ impl Score for SoftTaints<'_> {
     }
 }
 
-/// A pod that tolerates a node that is down does not start there either.
+/// Returns advice for a node with a temporary taint, such as `not-ready`: repair the node or wait.
+/// A toleration would not help, because the pod would not start on a node that is down.
 fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Proposal {
     let node = blocked.view.nodes().name(node);
     let cause = format!("node {node} has the taint {}", Taint::names(taints));
-    // Nothing removes this taint from a node that is ready again.
+    // Kubernetes does not remove the out-of-service taint when the node is ready again, so the user
+    // has to.
     if taints.iter().all(|taint| &*taint.key == OUT_OF_SERVICE) {
         let remove =
             Command::kubectl("taint nodes").operand(node).operand(format!("{OUT_OF_SERVICE}-"));
@@ -217,7 +221,8 @@ fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Propo
     advice.because(cause).shown_by(describe_node(node))
 }
 
-/// A pod that has run beside its volume did so before the node got these taints.
+/// Advises removing the taints from a node that has the pod's volume. The pod has run there, so the
+/// taints were added later. Returns None for temporary taints and those of the control plane.
 fn remove(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Option<Proposal> {
     let must_stay = |taint: &&Taint| taint.is_passing() || taint.is_of_control_plane();
     let place = blocked.volumes_at.filter(|_| !taints.iter().any(must_stay))?;
@@ -249,7 +254,8 @@ fn tolerate(taints: &[&Taint], blocked: &BlockedPod<'_>) -> Advice {
     advice.because(format!("it does not tolerate the taint {names}"))
 }
 
-/// Whether there are nodes that are not reserved for other pods.
+/// Whether the pod has nodes that are not reserved for other pods: nodes that match its node
+/// affinity and whose lasting taints it tolerates.
 fn has_own_nodes(blocked: &BlockedPod<'_>) -> bool {
     let BlockedPod { pod, view, .. } = blocked;
     let unmatched = nodes_without_affinity(pod, view).unwrap_or_default();

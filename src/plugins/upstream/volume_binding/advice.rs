@@ -1,4 +1,4 @@
-//! What the claims of a pod need before it can run.
+//! Advice for a pod that cannot run because of its claims.
 
 use super::claims::is_reached;
 use super::siblings::REASON_SIBLING;
@@ -13,7 +13,9 @@ use crate::snapshot::NodeSet;
 use crate::steps::Command;
 
 pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Proposal> {
-    // No second node can have a local disk. The plugins that refuse its node have the advice.
+    // If the pod has a local volume on an existing node, adding a node cannot help. So give no
+    // advice about the volume's node affinity. The plugins that refuse the volume's node advise
+    // instead.
     let volumes = blocked.view.volumes().shown();
     let mut bound = volumes.claims_of(blocked.pod).filter_map(|it| volumes.volume(&it?.volume));
     let has_host = bound.any(|it| it.is_local() && !blocked.view.nodes_reaching(it).is_empty());
@@ -24,7 +26,7 @@ pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Proposal> {
 
 fn for_reason(blocked: &BlockedPod<'_>, reason: &str, nodes: &NodeSet) -> Proposal {
     let node = blocked.first_of(nodes);
-    // A node may have several reasons. The first is the one to solve first.
+    // A node may be refused for several reasons. Give advice for the first one.
     if reason.starts_with(REASON_NODE_CONFLICT) {
         return reach_volume(blocked, nodes);
     }
@@ -70,7 +72,7 @@ fn list_claims(blocked: &BlockedPod<'_>) -> Command {
         .operands(names)
 }
 
-/// The pod has to go to the volumes that it has.
+/// Advises adding a node that can access the pod's existing volumes.
 fn reach_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Proposal {
     let volumes = blocked.view.volumes();
     let bound = claims::names(blocked.pod).into_iter().filter_map(|key| {
@@ -104,7 +106,8 @@ fn reach_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Proposal {
     Advice::new(Effort::Node, text, 1).because(cause).adding(blocked.better_node(None))
 }
 
-/// The pod needs a volume that is not there yet.
+/// Returns advice for a claim that has no volume yet: create one, or make the node available that
+/// the claim has already selected.
 fn provide_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Proposal {
     let volumes = blocked.view.volumes();
     let node = blocked.first_of(nodes);

@@ -1,4 +1,4 @@
-//! The arguments of VolumeBinding: decoded as they are written, then checked.
+//! Decodes and validates the arguments of VolumeBinding.
 
 use std::time::Duration;
 
@@ -11,9 +11,9 @@ use crate::plugins::upstream::shape::{Shape, ShapePoint, validate_shape};
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct VolumeBindingArgs {
-    /// How long claims may take to be bound.
+    /// How long to wait for a pod's claims to become bound.
     bind_timeout_seconds: Option<i64>,
-    /// What a node scores by how much of its storage would be used.
+    /// Maps the share of a node's storage that would be used to the node's score.
     shape: Option<Vec<ShapePoint>>,
 }
 
@@ -27,7 +27,7 @@ impl VolumeBindingArgs {
             value: seconds.to_string(),
             expected: "0 or more".to_owned(),
         })?;
-        // An empty list is as good as none.
+        // An empty list means the default shape.
         let shape = self.shape.filter(|points| !points.is_empty());
         let is_shape_set = shape.is_some();
         let shape = shape.unwrap_or_else(default_shape);
@@ -37,7 +37,7 @@ impl VolumeBindingArgs {
     }
 }
 
-/// The more is left, the better.
+/// The default shape: the more storage stays free, the higher the score.
 fn default_shape() -> Vec<ShapePoint> {
     vec![ShapePoint { utilization: 0, score: 10 }, ShapePoint { utilization: 100, score: 0 }]
 }

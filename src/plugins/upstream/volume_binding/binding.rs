@@ -1,13 +1,14 @@
-//! From decisions on claims to bound claims.
+//! Carries out the decisions for a pod's claims until the claims are bound.
 //!
 //! ```text
-//!  a volume that is there:  decided ── claimRef written ──▶ the volume controller binds ─▶ bound
-//!  a volume to be made:     decided ── selected-node written ─▶ the provisioner makes it ─▶ bound
+//! an existing volume:  decided ── claimRef written ──────▶ the volume controller binds ─▶ bound
+//! a new volume:        decided ── selected-node written ─▶ the provisioner creates it ──▶ bound
 //! ```
 //!
-//! Everything is read from the objects as they are now. An object that has our write is waited for.
-//! One that had it and has it no more was reset. One that never had it gets it, even if somebody
-//! else has changed the object since the decision: operators write to new claims, too.
+//! The next step is derived from the current objects. If an object has Quorate's write, the binding
+//! waits. If it had the write and has lost it, it was reset and the binding fails. If it never had
+//! the write, the write is sent, even if somebody else has changed the object since the decision,
+//! because operators also write to new claims.
 
 use std::time::Duration;
 
@@ -19,18 +20,18 @@ use crate::planted::{Bug, planted};
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
 use crate::snapshot::{ClaimDecision, NodeInfo, PodInfo, Snapshot};
 
-/// How often kube-scheduler looks. Changes of claims and volumes are told at once, so that this is
-/// for what nobody tells.
+/// How often to check the claims again, as in kube-scheduler. Changes of claims and volumes wake
+/// the binding at once, so polling only catches changes that cause no event.
 const POLL: Duration = Duration::from_secs(1);
 
-/// How far one claim is.
+/// The state of one claim on its way to being bound.
 enum ClaimProgress {
     Bound,
     Write(Write),
     Wait,
 }
 
-/// What a plan says about the claims.
+/// Converts a plan into one decision for each unbound claim: bind a volume, or provision one.
 pub(super) fn decisions(plan: &VolumePlan<'_>, node: &Str) -> Vec<ClaimDecision> {
     let bindings = plan.bindings.iter().map(|(claim, volume)| ClaimDecision::Bind {
         claim: claim.key.clone(),
@@ -50,7 +51,7 @@ pub(super) fn decisions(plan: &VolumePlan<'_>, node: &Str) -> Vec<ClaimDecision>
     bindings.chain(provisions).collect()
 }
 
-/// How far the claims of a pod are.
+/// Checks the pod's claims, and returns the next step: send writes, wait, fail, or bind the pod.
 pub(super) fn progress(
     pod: &PodInfo,
     node: &Str,
@@ -78,7 +79,7 @@ pub(super) fn progress(
     }
 }
 
-/// The pod has to be decided anew.
+/// Returns a failure with this reason, after which the pod is scheduled again.
 pub(super) fn failed(reason: impl std::fmt::Display) -> Progress {
     Progress::Fail(Status::error(format!("binding volumes: {reason}")))
 }
@@ -93,7 +94,7 @@ fn step(
         return Err(format!("persistentvolumeclaim {:?} not found", key.name));
     };
     if !claim.volume.is_empty() {
-        // A volume that is not shown yet may be on its way.
+        // The volume is not in the snapshot yet, but its watch event may still arrive.
         let Some(volume) = snapshot.volumes.volume(&claim.volume) else {
             return Ok(ClaimProgress::Wait);
         };
@@ -121,7 +122,8 @@ fn step(
     }
 }
 
-/// The volume gets the claim's name, and the controller of volumes does the rest.
+/// Returns the next step in binding an existing volume to a claim. Quorate writes the volume's
+/// `claimRef`, and the PersistentVolume controller completes the binding.
 fn bind(
     claim: &ClaimInfo,
     volume: &VolumeInfo,
@@ -147,8 +149,9 @@ fn bind(
     }))
 }
 
-/// The claim gets the node's name, and the provisioner does the rest. It takes the name away again
-/// where it cannot serve the node.
+/// Returns the next step in provisioning a volume. Quorate writes the node into the claim's
+/// `selected-node` annotation, and the provisioner creates the volume. The provisioner removes the
+/// annotation if it cannot serve that node.
 fn select(
     claim: &ClaimInfo,
     node: &Str,
@@ -174,8 +177,8 @@ fn select(
     }))
 }
 
-/// A write that was lost or refused may be sent again long after the decision. By then, the driver
-/// may report less storage.
+/// Checks that the node still has enough free storage for the claim. A write that was lost or
+/// refused may be sent again long after the decision, and the driver may report less by then.
 fn check_capacity(claim: &ClaimInfo, node: &NodeInfo, snapshot: &Snapshot) -> Result<(), String> {
     let size = claim.size.as_ref().map_or(0, Quantity::value);
     let view = snapshot.view();

@@ -1,11 +1,12 @@
-//! Finds, for the labels of a node, those of many entries that may belong to it.
+//! An index that finds, from a node's labels, the entries (such as volumes) that may suit it.
 
 use rustc_hash::FxHashMap;
 
 use crate::model::{Labels, Str};
 
-/// Entries known by their rank, each filed under a label that a node must have for it. A thousand
-/// local volumes, one for each node, cost a node one look instead of a thousand.
+/// Indexes entries by a label that a node must have to use them. An entry is identified by its
+/// rank. With a thousand local volumes, one for each node, a node needs one lookup instead of a
+/// thousand comparisons.
 #[derive(Debug, Default)]
 pub(super) struct ByLabel {
     keys: Vec<(Str, FxHashMap<Str, Vec<usize>>)>,
@@ -13,8 +14,8 @@ pub(super) struct ByLabel {
 }
 
 impl ByLabel {
-    /// Files an entry, whose rank is higher than those before. `demanded` are the values of which
-    /// a node must have one.
+    /// Adds an entry, whose `rank` must be higher than all earlier ones. `demanded` is a label key
+    /// with the values of which a node must have one. With None, the entry may suit any node.
     pub(super) fn insert(&mut self, demanded: Option<(&Str, &[Str])>, rank: usize) {
         let Some((key, values)) = demanded else {
             self.anywhere.push(rank);
@@ -26,14 +27,15 @@ impl ByLabel {
         });
         for value in values {
             let filed = self.keys[position].1.entry(value.clone()).or_default();
-            // A value may stand there twice.
+            // `values` may contain duplicates, so do not add the same rank twice.
             if filed.last() != Some(&rank) {
                 filed.push(rank);
             }
         }
     }
 
-    /// The first entry for a node with these labels that is accepted.
+    /// Returns the lowest rank that may suit a node with these labels and for which `accept` is
+    /// true.
     pub(super) fn first(
         &self,
         labels: &Labels,

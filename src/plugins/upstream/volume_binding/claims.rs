@@ -1,4 +1,4 @@
-//! The claims of a pod, sorted by what has to be done about them.
+//! Sorts the claims of a pod into bound and unbound ones, and checks that the pod can use them.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,8 +10,9 @@ use crate::planted::{Bug, planted};
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, VolumeInfo, VolumeSource};
 use crate::snapshot::{NodeInfo, PodInfo, PodVolume, Volumes, VolumesView};
 
-/// Whether a node reaches a volume. A kind of volume that a driver has taken over on the node is
-/// reached where the driver says; an error says that the volume cannot be told in its words.
+/// Whether a node can access a volume. If the node has migrated an in-tree volume's plugin to CSI,
+/// the topology of the CSI driver applies. Returns an error if the volume cannot be translated to
+/// CSI.
 pub(super) fn is_reached(
     volume: &VolumeInfo,
     node: &NodeInfo,
@@ -32,32 +33,33 @@ pub(super) fn is_reached(
     Ok(volume.is_reached_from(&node.labels))
 }
 
-/// The claims of a pod that may go to a node.
+/// The claims of a pod, split into bound ones and those that wait for the pod's node.
 #[derive(Debug, Default)]
 pub(super) struct PodClaims<'a> {
-    /// Claims that have their volume.
+    /// The claims that are bound to a volume.
     pub(super) bound: Vec<&'a Arc<ClaimInfo>>,
-    /// Claims that get one together with a node.
+    /// The claims that get their volume only when the pod gets a node.
     pub(super) late: Vec<LateClaim<'a>>,
 }
 
-/// A claim that waits for its pod to have a node.
+/// An unbound claim whose StorageClass has the binding mode `WaitForFirstConsumer`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LateClaim<'a> {
     pub(super) claim: &'a Arc<ClaimInfo>,
     pub(super) class: &'a Arc<ClassInfo>,
-    /// The node for which its volume is made already.
+    /// The node that was already selected for provisioning the claim's volume, if any.
     pub(super) selected: Option<&'a Str>,
 }
 
 impl<'a> PodClaims<'a> {
-    /// None for a pod without claims.
+    /// Collects the pod's claims. Returns None if it has none, and an error if a claim keeps the
+    /// pod from being scheduled.
     pub(super) fn of(pod: &PodInfo, volumes: VolumesView<'a>) -> Result<Option<Self>, Status> {
         let mut claims: Vec<&Arc<ClaimInfo>> = Vec::new();
         for volume in pod.volumes.iter() {
             let Some((name, ephemeral)) = volume.claim() else { continue };
             let claim = usable(pod, name, ephemeral, volumes)?;
-            // Two volumes of a pod may stand for one claim, which is bound once.
+            // Two volumes of a pod may refer to the same claim, which must be bound only once.
             if claims.iter().all(|other| other.key != claim.key) {
                 claims.push(claim);
             }
@@ -77,7 +79,8 @@ impl<'a> PodClaims<'a> {
                     let selected = volumes.selected_node(claim);
                     sorted.late.push(LateClaim { claim, class, selected });
                 }
-                // Nobody but the controller of volumes can help.
+                // The claim uses immediate binding, so only the PersistentVolume controller can
+                // bind it.
                 None => return Err(Status::unresolvable(REASON_IMMEDIATE)),
             }
         }
@@ -92,7 +95,8 @@ pub(super) fn names(pod: &PodInfo) -> BTreeSet<PodKey> {
     names.map(|(name, _)| key(name)).collect()
 }
 
-/// A claim that the pod can use, be it bound or not.
+/// Looks up a claim of the pod, bound or not. Returns an error if the claim is missing, lost or
+/// being deleted, or if an ephemeral claim belongs to another pod.
 fn usable<'a>(
     pod: &PodInfo,
     name: &Str,

@@ -1,19 +1,21 @@
-//! Sorts nodes into classes that the topologies of a pod's volumes cannot tell apart, so that one
-//! node of each class answers for all.
+//! Groups nodes into classes whose nodes are equivalent for the topologies of a pod's volumes. The
+//! filter then needs to check only one node of each class.
 
 use std::slice::from_ref;
 
 use crate::model::Str;
 use crate::snapshot::{NodeSet, View};
 
-/// With more classes, to build them costs more than it saves.
+/// The most classes to build. With more, building them takes longer than checking each node.
 const CLASSES_MAX: usize = 64;
 
-/// A label that a topology reads, and the values that it names. All other values are alike to it.
+/// A label key that a volume topology uses, and the values that it names. The topology treats all
+/// other values alike.
 pub(super) type Condition<'a> = (&'a Str, &'a [Str]);
 
-/// The classes of these nodes, in the order of their first nodes. No class has nodes both inside
-/// and outside of one of the `sets`. None if there are too many.
+/// Splits `nodes` into classes, sorted by their first node. The nodes of a class are alike for all
+/// `conditions`, and are either all inside or all outside each of the `sets`. Returns None if there
+/// would be too many classes.
 pub(super) fn classes(
     nodes: &NodeSet,
     sets: &[NodeSet],

@@ -1,5 +1,5 @@
-//! VolumeBinding: a pod runs where its volumes are, or where they can be made; claims that wait for
-//! the pod are bound with it.
+//! VolumeBinding: accepts the nodes that can access the pod's existing volumes and can get its new
+//! ones. It also binds the pod's `WaitForFirstConsumer` claims before the pod is bound.
 
 mod advice;
 mod args;
@@ -42,7 +42,7 @@ pub(crate) const REASON_NO_SPACE: &str = "node(s) did not have enough free stora
 const REASON_NO_VOLUME: &str =
     "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
 const REASON_IMMEDIATE: &str = "pod has unbound immediate PersistentVolumeClaims";
-/// How reasons call a claim.
+/// The word for a claim in the reasons for refusing a pod.
 const REASON_MISSING: &str = "persistentvolumeclaim";
 
 pub const REGISTRATION: Registration = Registration {
@@ -62,12 +62,13 @@ pub const REGISTRATION: Registration = Registration {
     },
 };
 
-/// How often a binding that may take hours looks whether its node still exists.
+/// How often a binding that waits for a volume's data, which may take hours, checks whether its
+/// node still exists.
 const SLOW_POLL: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
 pub struct VolumeBinding {
-    /// How long claims may take to be bound.
+    /// How long to wait for a pod's claims to become bound.
     timeout: Duration,
     shape: Shape,
     /// Whether the configuration has chosen the shape.
@@ -104,7 +105,8 @@ impl SetPlugin for VolumeBinding {
         nodes: &'a [NodeIndex],
     ) -> Prepared<Box<dyn Score + 'a>> {
         match PodClaims::of(pod, view.volumes()) {
-            // Volumes that are there make no difference between the nodes that reach them.
+            // Score only if a claim is unbound. Bound volumes are equally good on all nodes that
+            // can access them.
             Ok(Some(claims)) if !claims.late.is_empty() => Prepared::score(StorageScore {
                 planner: VolumePlanner::new(pod, claims, &Siblings::of(pod, view), view),
                 shape: &self.shape,
@@ -160,7 +162,8 @@ impl Filter for ClaimFilter<'_> {
 }
 
 impl ClaimFilter<'_> {
-    /// Sets of nodes that get the same answer; none if each node has to be asked.
+    /// Groups the nodes into sets for which the filter has the same result. Returns None if each
+    /// node has to be checked separately.
     fn classes(&self, nodes: &NodeSet) -> Option<Vec<NodeSet>> {
         if nodes.len() < 2 {
             return None;
@@ -201,14 +204,16 @@ impl PreBindPlugin for VolumeBinding {
         let progress = binding::progress(pod, node, decisions, snapshot);
         let awaits_data = || snapshot.volumes.claims_of(pod).flatten().any(|it| it.awaits_data());
         match progress {
-            // Changes of the claims still wake the binding at once.
+            // Keep waiting past the timeout while a volume is being filled with data. Polling can
+            // be slow, because changes of the claims still wake the binding at once.
             Progress::Wait(_) if waited >= self.timeout && awaits_data() => {
                 Progress::Wait(SLOW_POLL)
             }
             Progress::Wait(_) if waited >= self.timeout => {
                 binding::failed("context deadline exceeded")
             }
-            // What was to be written has been written or refused several times by now.
+            // Writes are still outstanding after the timeout, so they have been tried several times
+            // by now. Give up.
             Progress::Do(_) if waited > self.timeout => {
                 binding::failed("context deadline exceeded")
             }

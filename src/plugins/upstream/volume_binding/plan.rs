@@ -1,4 +1,4 @@
-//! What would be done for a pod's claims on a node, or why the node will not do.
+//! Plans how a pod's claims would get their volumes on a node, or finds why they cannot.
 
 use std::sync::Arc;
 
@@ -12,40 +12,43 @@ use crate::model::Str;
 use crate::snapshot::volumes::{ClaimInfo, FreeCapacity, FreeStorage, VolumeInfo, VolumeSource};
 use crate::snapshot::{NodeIndex, NodeInfo, NodeTable, PodInfo, View, VolumesView};
 
-/// Plans for one pod, for any node.
+/// Holds what is known about one pod's claims, to compute a plan for any node.
 pub(super) struct VolumePlanner<'a> {
     volumes: VolumesView<'a>,
     table: &'a NodeTable,
     bound: Vec<&'a Arc<ClaimInfo>>,
-    /// Claims whose volume is to be made for a node already, with the node unless it is lost.
+    /// The unbound claims that have already selected a node. The node is None if the pod can no
+    /// longer get it.
     selected: Vec<(LateClaim<'a>, Option<&'a Str>, AvailableCapacity<'a>)>,
-    /// The nodes among these that another volume of the pod is not reached from.
+    /// The selected nodes that cannot access one of the pod's bound volumes.
     split: Vec<&'a Str>,
-    /// The others, from small to large.
+    /// The unbound claims that have not selected a node, from the smallest to the largest.
     open: Vec<(LateClaim<'a>, Candidates<'a>, AvailableCapacity<'a>)>,
 }
 
-/// What is done for the claims of a pod on a node.
+/// How the unbound claims of a pod get their volumes on one node.
 #[derive(Debug, Default)]
 pub(super) struct VolumePlan<'a> {
-    /// Claims that get a volume that is there.
+    /// The claims that are bound to an existing volume, each with that volume.
     pub(super) bindings: Vec<(&'a Arc<ClaimInfo>, &'a Arc<VolumeInfo>)>,
-    /// Claims for which one is made, with the room it takes.
+    /// The claims for which a volume is provisioned, each with the published capacity that it uses.
     pub(super) provisions: Vec<(&'a Arc<ClaimInfo>, Option<FreeCapacity<'a>>)>,
 }
 
-/// The volumes that may be bound to a claim, if a node reaches them.
+/// The existing volumes that may be bound to a claim, if the node can access them.
 struct Candidates<'a> {
-    /// Those that are set aside for it. The first one decides.
+    /// The volumes that are reserved for this claim. If there are any, only the first free one is
+    /// considered.
     set_aside: Vec<&'a Arc<VolumeInfo>>,
-    /// Those that nobody has, from small to large.
+    /// The unclaimed volumes, from the smallest to the largest.
     available: Vec<&'a Arc<VolumeInfo>>,
     by_label: ByLabel,
-    /// Why the claim's selector cannot be read.
+    /// The error message if the claim's selector is invalid.
     error: Option<String>,
 }
 
-/// Where there is room for a new volume. Nobody knows where the driver does not say.
+/// The free storage for one new volume. If the driver publishes no capacity, `published` is None
+/// and every node is assumed to have room.
 pub(super) struct AvailableCapacity<'a> {
     published: Option<FreeStorage<'a>>,
     pub size: i64,
@@ -62,14 +65,17 @@ impl<'a> VolumePlanner<'a> {
         let mut selected = Vec::new();
         let mut open = Vec::new();
         let mut split = Vec::new();
-        // Only siblings make a pod give a node up for which a volume is being made.
+        // A pod gives up a selected node that cannot access its other volumes only if it has a
+        // controller, and so may have siblings.
         let has_siblings = pod.template.owner.is_some();
         for late in claims.late {
             match late.selected {
                 Some(node) => {
                     let is_split = has_siblings && is_split(node, &claims.bound, view);
                     split.extend(is_split.then_some(node));
-                    // The data arrives on the first node, whatever the claim names later.
+                    // A volume that is being filled with data stays on the node that was selected
+                    // first, even if the claim names another node later. So keep that node while it
+                    // exists.
                     let stays = late.claim.awaits_data() && view.snapshot().node(node).is_some();
                     let node = (stays || !is_lost(node, pod, siblings, view)).then_some(node);
                     selected.push((late, node, AvailableCapacity::new(&late, view)));
@@ -77,7 +83,7 @@ impl<'a> VolumePlanner<'a> {
                 None => open.push(late),
             }
         }
-        // Of equal ones the first stays first.
+        // The sort is stable, so claims of equal size keep their order.
         open.sort_by_key(|late| size(late.claim));
         let open = open.into_iter().map(|late| {
             (late, Candidates::new(late.claim, view), AvailableCapacity::new(&late, view))
@@ -92,7 +98,7 @@ impl<'a> VolumePlanner<'a> {
         }
     }
 
-    /// What is done if the pod goes to this node.
+    /// Returns how the pod's claims would get their volumes on `node`, or why they cannot.
     pub(super) fn plan(&self, node: NodeIndex) -> Result<VolumePlan<'a>, Status> {
         let bound = self.check_bound(self.table.info(node))?;
         let mut plan = VolumePlan::default();
@@ -109,7 +115,8 @@ impl<'a> VolumePlanner<'a> {
         Err(Status { code: Code::UnschedulableAndUnresolvable, reasons })
     }
 
-    /// Whether all new volumes are created without a look at existing ones.
+    /// Whether all unbound claims will be provisioned, because none has a selected node or an
+    /// existing volume that it could get.
     pub(super) fn only_provisions(&self) -> bool {
         self.selected.is_empty()
             && self.open.iter().all(|(_, candidates, _)| {
@@ -117,14 +124,15 @@ impl<'a> VolumePlanner<'a> {
             })
     }
 
-    /// The claims without a node whose drivers publish their storage.
+    /// Returns the class and the free storage of each claim that has not selected a node, and whose
+    /// driver publishes its capacity.
     pub(super) fn counted_claims(&self) -> Vec<(&'a Str, &AvailableCapacity<'a>)> {
         let counted = self.open.iter().filter(|(.., room)| room.published.is_some());
         counted.map(|(late, _, room)| (&late.claim.class, room)).collect()
     }
 
-    /// The labels of a node that decide its plan, besides its free storage. None if anything else
-    /// about the node does.
+    /// Returns the node labels that, together with free storage, determine the plan for a node.
+    /// Returns None if the plan also depends on anything else about the node.
     pub(super) fn conditions(&self) -> Option<Vec<Condition<'a>>> {
         if !self.only_provisions() {
             return None;
@@ -148,7 +156,7 @@ impl<'a> VolumePlanner<'a> {
         Some(conditions)
     }
 
-    /// Why the claims that have their volume cannot be used on the node.
+    /// Returns why the pod's bound claims cannot be used on the node, or None if they can.
     fn check_bound(&self, node: &NodeInfo) -> Result<Option<&'static str>, Status> {
         for claim in &self.bound {
             let Some(volume) = self.volumes.shown().volume(&claim.volume) else {
@@ -161,7 +169,7 @@ impl<'a> VolumePlanner<'a> {
         Ok(None)
     }
 
-    /// Plans for the claims without a volume. Gives the reason why not.
+    /// Adds the unbound claims to `plan`. Returns a reason if one cannot get a volume on this node.
     fn plan_late(
         &self,
         index: NodeIndex,
@@ -169,7 +177,8 @@ impl<'a> VolumePlanner<'a> {
         plan: &mut VolumePlan<'a>,
     ) -> Result<Option<&'static str>, Status> {
         let node = self.table.info(index);
-        // A node that is split from the pod's other volumes is given up for one that reaches them.
+        // The pod must go to a claim's selected node, with one exception: if that node cannot
+        // access the pod's bound volumes, it is given up for a node that can.
         let holds = |at: &&Str| !(reaches_bound && self.split.contains(at));
         let mut selected = self.selected.iter().filter_map(|(_, at, _)| *at).filter(holds);
         if selected.any(|at| *at != node.name) {
@@ -204,8 +213,9 @@ pub(crate) fn gives_up_selected_node(pod: &PodInfo, view: &View<'_>) -> bool {
     planner.selected.iter().any(|(_, node, _)| node.is_none()) || !planner.split.is_empty()
 }
 
-/// Whether a volume would be made for a node that another volume of the pod is not reached from. So
-/// it is where another node was written over the one for which that volume was being made.
+/// Whether `node`, which a claim has selected, cannot access one of the pod's `bound` volumes. This
+/// happens if a claim's selected node was overwritten while its volume was already being created
+/// for the first node.
 fn is_split(node: &str, bound: &[&Arc<ClaimInfo>], view: &View<'_>) -> bool {
     let Some(node) = view.nodes().find(node) else {
         return false;
@@ -242,7 +252,8 @@ impl<'a> Candidates<'a> {
         candidates
     }
 
-    /// The volume for the claim on a node, beside those that the plan has taken.
+    /// Returns an existing volume for the claim that `node` can access, and that `plan` has not
+    /// given to another claim.
     fn find(
         &self,
         node: &NodeInfo,
@@ -265,7 +276,7 @@ impl<'a> Candidates<'a> {
     }
 }
 
-/// There is not enough room on a node.
+/// The error for a node that does not have enough free storage for a new volume.
 pub(super) struct NoSpace;
 
 impl<'a> AvailableCapacity<'a> {
@@ -277,7 +288,8 @@ impl<'a> AvailableCapacity<'a> {
         Self { published, size: size(late.claim).value() }
     }
 
-    /// The room for the volume on a node, where the driver publishes any.
+    /// Returns the published capacity on `node` that can hold the volume, or `NoSpace`. Returns
+    /// `Ok(None)` if the driver publishes no capacity.
     pub(super) fn find(&self, node: NodeIndex) -> Result<Option<FreeCapacity<'a>>, NoSpace> {
         let Some(storage) = &self.published else { return Ok(None) };
         storage.on(node).find(|free| free.volume_max >= Some(self.size)).map(Some).ok_or(NoSpace)

@@ -13,7 +13,7 @@ pub(super) struct StorageScore<'a> {
     pub(super) nodes: &'a [NodeIndex],
 }
 
-/// What is asked for of a class, and what there is.
+/// The requested bytes and the capacity of one StorageClass on a node.
 struct OfClass<'a> {
     class: &'a Str,
     requested: i64,
@@ -24,14 +24,15 @@ impl Score for StorageScore<'_> {
     fn score(&self, scores: &mut [i64]) {
         let scores = scores.iter_mut().zip(self.nodes);
         if !self.planner.only_provisions() {
-            // Whoever scores has passed the filters, so that there is a plan.
+            // Only nodes that have passed the filters are scored, so each of them has a plan.
             let of_plan = |plan: VolumePlan<'_>| self.mean(&self.by_class(&plan));
             return scores.for_each(|(score, node)| {
                 *score = self.planner.plan(*node).map_or(0, of_plan);
             });
         }
 
-        // A whole plan for each of thousands of nodes would take longer than all other scores.
+        // Read the free storage directly. Computing a whole plan for each of thousands of nodes
+        // would take longer than all other scores.
         let claims = self.planner.counted_claims();
         let mut classes = Vec::new();
         for (score, node) in scores {
@@ -49,7 +50,8 @@ impl Score for StorageScore<'_> {
 }
 
 impl StorageScore<'_> {
-    /// Volumes that are there count alone; where there are none, those that are made.
+    /// Adds up the requests and capacities of each StorageClass. If the plan binds any existing
+    /// volumes, only these are counted. Otherwise the volumes to be provisioned are.
     fn by_class<'p>(&self, plan: &VolumePlan<'p>) -> Vec<OfClass<'p>> {
         let mut classes: Vec<OfClass<'p>> = Vec::new();
         for (claim, free) in plan.provisions.iter().filter(|_| plan.bindings.is_empty()) {
@@ -81,7 +83,8 @@ fn add_new_volume<'p>(
     let Some(bytes) = free.and_then(|free| free.bytes) else { return };
     let sums = of_class(classes, class);
     sums.requested = sums.requested.saturating_add(size);
-    // All volumes of a class share one room, and the last one tells how much it is.
+    // All new volumes of a class share the same free storage, so the capacity is overwritten, not
+    // added up.
     sums.capacity = bytes;
 }
 
@@ -93,14 +96,14 @@ fn of_class<'c, 'p>(classes: &'c mut Vec<OfClass<'p>>, class: &'p Str) -> &'c mu
     &mut classes[position]
 }
 
-/// In per cent, without a fraction.
+/// Returns the requested share of the capacity in percent, rounded down.
 fn utilization(of: &OfClass<'_>) -> f64 {
     if of.capacity == 0 || of.requested > of.capacity {
         return 100.0;
     }
     match of.requested.checked_mul(100) {
         Some(hundredfold) => (hundredfold / of.capacity) as f64,
-        // 128 bits are slow to divide.
+        // Use 128 bits only on overflow, because their division is slow.
         None => (i128::from(of.requested) * 100 / i128::from(of.capacity)) as f64,
     }
 }

@@ -1,19 +1,21 @@
-//! Pods of one controller that must not share a domain, and whose claims tie them to one.
+//! Prevents a deadlock between *siblings*: pods of one controller with required anti-affinity,
+//! whose claims tie them to a domain.
 //!
-//! A claim that waits for its pod is tied to a node as soon as the node stands on it, before its
-//! volume is made, and for good when the volume is made there. If the pod does not get the node
-//! after all, because its binding failed or the scheduler was restarted, kube-scheduler remembers
-//! nothing but that tie. A sibling with required anti-affinity may then take the node, and the pod
-//! waits for ever: it may go nowhere else, and there it may not go (kubernetes#122257, #126499).
+//! A `WaitForFirstConsumer` claim is tied to a node as soon as its `selected-node` annotation is
+//! written, and permanently once its volume is created there. The pod may still not get the node,
+//! because its binding fails or the scheduler restarts. kube-scheduler then remembers nothing but
+//! the annotation. A sibling may take the node, and the pod waits forever: its claim allows no
+//! other node, and anti-affinity forbids this one (kubernetes#122257, #126499).
 //!
-//! Two rules keep this from happening:
-//! 1. A pod leaves the domain of a waiting sibling alone if the two keep each other out of it, and
-//!    if the sibling is tied to it more tightly than the pod itself.
-//!    A sibling that demands another kind of node than those it is tied to is left nothing.
-//! 2. A tie that holds no volume yet is given up where anti-affinity keeps the pod off the node, or
-//!    where the node was deleted: another node is written over it. Should a volume be made for the
-//!    first node all the same, the claim is bound to it, which the pod sees before it is bound, and
-//!    starts again with rule 1.
+//! Two rules prevent this:
+//!
+//! 1. A pod avoids the domain of a pending sibling if anti-affinity keeps the two from sharing
+//!    it, and if the sibling is tied to it more firmly than the pod. Nothing is reserved for a
+//!    sibling whose node affinity excludes the nodes that it is tied to.
+//! 2. A claim without a volume gives up its selected node if anti-affinity keeps the pod off
+//!    that node, or if the node was deleted. Quorate then selects another node. If a volume is
+//!    still created for the first node, the claim is bound to it. Quorate notices this before it
+//!    binds the pod, and schedules the pod again under rule 1.
 
 use std::sync::Arc;
 
@@ -28,29 +30,30 @@ use crate::snapshot::{AffinityTerm, Domain, NodeIndex, NodeSet, PodInfo, Topolog
 pub(super) const REASON_SIBLING: &str = "node(s) reserved for another pod of the same controller, \
      because of its volume";
 
-/// The domains that a pod leaves to its siblings.
+/// The domains that a pod must avoid, because pending pods of the same controller need them.
 #[derive(Default)]
 pub(super) struct Siblings {
     kept: Vec<(Arc<TopologyColumn>, Domain)>,
 }
 
-/// To which nodes the claims of a pod tie it, of those on which it could ever run.
+/// The nodes to which a pod's claims restrict it. Nodes that its node affinity excludes are left
+/// out.
 #[derive(Default)]
 struct Ties {
-    /// The nodes that reach its volumes, if they do not say that all nodes do.
+    /// The nodes that can access all bound volumes of the pod. None if these restrict nothing.
     volumes: Option<NodeSet>,
-    /// The node for which a volume is to be made.
+    /// The node that an unbound claim of the pod has selected for provisioning.
     selected: Option<NodeIndex>,
 }
 
 /// How tightly a pod is tied to a domain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Tie {
-    /// It may go elsewhere.
+    /// The pod can also use other domains.
     None,
-    /// It is written on a claim; nothing is made yet.
+    /// A claim has selected a node in the domain, but its volume does not exist yet.
     Selected,
-    /// A volume is there and nowhere else.
+    /// The pod has a volume that can be accessed only from this domain.
     Volume,
 }
 
@@ -82,7 +85,7 @@ impl Siblings {
         if self.keep(node) { Err(Status::unresolvable(REASON_SIBLING)) } else { Ok(()) }
     }
 
-    /// The nodes that the pod leaves to its siblings.
+    /// The nodes that the pod must avoid because its siblings need them.
     pub(super) fn kept_nodes(&self) -> NodeSet {
         let mut nodes = NodeSet::default();
         self.kept.iter().for_each(|(column, domain)| column.add_nodes(*domain, &mut nodes));
@@ -94,7 +97,8 @@ impl Siblings {
     }
 }
 
-/// Whether a node for which volumes are to be made is one that the pod cannot get.
+/// Whether the pod cannot get `node`, which one of its claims has selected: the node is deleted,
+/// reserved for a sibling, or forbidden by anti-affinity.
 pub(super) fn is_lost(node: &str, pod: &PodInfo, siblings: &Siblings, view: &View<'_>) -> bool {
     let nodes = view.nodes();
     let Some(node) = nodes.find(node).filter(|node| nodes.present().contains(*node)) else {
@@ -103,7 +107,7 @@ pub(super) fn is_lost(node: &str, pod: &PodInfo, siblings: &Siblings, view: &Vie
     siblings.keep(node) || excluded_by_anti_affinity(pod, view).contains(node)
 }
 
-/// The required anti-affinity terms of either pod that speak of the other.
+/// Returns the required anti-affinity terms of either pod that match the other pod.
 fn terms_between<'a>(
     one: &'a PodInfo,
     other: &'a PodInfo,
@@ -145,7 +149,8 @@ impl Ties {
             is_reached(volume, view.nodes().info(*node), volumes.shown()).unwrap_or(false)
         };
         let reached: NodeSet = match volume.source {
-            // Its driver may say it in other words.
+            // After CSI migration, an in-tree volume may use other topology labels, so check each
+            // node.
             VolumeSource::InTree(_) => view.nodes().present().iter().filter(reaches).collect(),
             _ => view.nodes_reaching(volume),
         };
@@ -158,7 +163,8 @@ impl Ties {
         }
     }
 
-    /// The domain to which the claims tie the pod, if it is one.
+    /// Returns the single domain to which the claims restrict the pod, if any, and how firmly. A
+    /// bound volume takes precedence over a selected node.
     fn tightest(&self, column: &TopologyColumn) -> Option<(Domain, Tie)> {
         let of_volumes = self.volumes.as_ref().and_then(|nodes| only_domain(nodes, column));
         let of_selected = || column.domain(self.selected?);
@@ -175,7 +181,7 @@ impl Ties {
     }
 }
 
-/// The domain in which all of the nodes lie.
+/// Returns the domain that contains all of `nodes`, or None if there is no such domain.
 fn only_domain(nodes: &NodeSet, column: &TopologyColumn) -> Option<Domain> {
     let mut domains = nodes.iter().map(|node| column.domain(node));
     let first = domains.next()??;

@@ -1,4 +1,4 @@
-//! Tests of VolumeBinding, by question.
+//! Tests of VolumeBinding. Each topic has its own module.
 
 mod binding;
 mod filtering;
@@ -16,7 +16,7 @@ fn plugin() -> VolumeBinding {
     VolumeBindingArgs::default().compile().unwrap()
 }
 
-/// A volume that only this node reaches.
+/// A volume that only this node can access.
 fn local(name: &str, node: &str) -> VolumeBuilder {
     volume(name).class("local").reached_from(HOST, &[node])
 }

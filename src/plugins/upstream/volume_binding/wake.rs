@@ -1,4 +1,4 @@
-//! What may help a pod whose claims have refused nodes.
+//! Decides which events may help a pod that was refused because of its claims.
 
 use super::claims;
 use crate::framework::{ChangedObject, ClusterEvent, StorageEvent};
@@ -13,7 +13,8 @@ pub(super) fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> bool {
             let mut siblings = view.waiting_siblings(pod).into_iter();
             is_tied(pod, &old.name, view) || siblings.any(|one| is_tied(one, &old.name, view))
         }
-        // A sibling to which a node was left is on its way, or gone.
+        // A sibling for which a node was reserved has been placed or deleted, so that node may be
+        // available now.
         ClusterEvent::PodPlaced(other)
         | ClusterEvent::PodRemoved(other)
         | ClusterEvent::WaitingPodRemoved(other) => {
@@ -26,7 +27,7 @@ pub(super) fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> bool {
     }
 }
 
-/// Whether a volume of the pod is to be made for this node.
+/// Whether an unbound claim of the pod has selected this node.
 fn is_tied(pod: &PodInfo, node: &str, view: &View<'_>) -> bool {
     let volumes = view.volumes();
     let names = claims::names(pod);
@@ -34,9 +35,9 @@ fn is_tied(pod: &PodInfo, node: &str, view: &View<'_>) -> bool {
     open.any(|claim| volumes.selected_node(claim).is_some_and(|selected| **selected == *node))
 }
 
-/// Whether a claim tied whoever uses it to another node than it does now. If that is a sibling, a
-/// node that was left to it may be free. Which pods use a claim is not known here; that it is of
-/// the pod's namespace has to do.
+/// Whether a claim's selected node or volume has changed. If the claim belongs to a sibling, a node
+/// that was reserved for the sibling may now be free. It is not known here which pods use a claim,
+/// so any claim in the pod's namespace counts.
 fn may_untie_sibling(pod: &PodInfo, change: &ChangedObject<'_, ClaimInfo>) -> bool {
     let ties = |claim: &ClaimInfo| (claim.selected_node.clone(), claim.volume.clone(), claim.lost);
     let is_tied = |claim: &ClaimInfo| claim.selected_node.is_some() || !claim.volume.is_empty();
@@ -55,7 +56,8 @@ fn storage_may_help(pod: &PodInfo, event: &StorageEvent<'_>) -> bool {
             change.old.is_none_or(|old| old.topologies != change.new.topologies)
         }
         StorageEvent::Driver(change) => {
-            // The driver stops to say how much room it has, so that there may be some.
+            // The driver has stopped publishing its capacity, so every node is now assumed to have
+            // room.
             change.old.is_some_and(|old| old.storage_capacity) && !change.new.storage_capacity
         }
         StorageEvent::NodeDrivers(change) => {

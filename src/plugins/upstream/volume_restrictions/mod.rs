@@ -1,4 +1,4 @@
-//! VolumeRestrictions: pods do not share what only one of them can use.
+//! VolumeRestrictions: keeps pods from sharing a disk or a claim that only one pod may use.
 
 #[cfg(test)]
 mod tests;
@@ -37,7 +37,7 @@ pub struct VolumeRestrictions;
 struct RestrictionFilter {
     /// The nodes on which a disk of the pod is taken.
     taken: NodeSet,
-    /// Another pod uses a claim that one pod alone may use.
+    /// Whether another pod uses a `ReadWriteOncePod` claim of this pod.
     in_use: bool,
 }
 
@@ -74,7 +74,7 @@ impl SetPlugin for VolumeRestrictions {
                 let frees_claim = || {
                     pod.named_claims().any(|name| gone.named_claims().any(|freed| freed == name))
                 };
-                // Disks are known by the same names in all namespaces.
+                // Disks can conflict across namespaces, but claims only within one.
                 frees_disk || gone.key.namespace == pod.key.namespace && frees_claim()
             }
             ClusterEvent::Storage(StorageEvent::Claim(change)) => {
@@ -104,7 +104,8 @@ impl SetPlugin for VolumeRestrictions {
                 let cause = "another pod uses its claim, whose access mode is ReadWriteOncePod";
                 let advice = Advice::new(Effort::OtherPods, "stop the other pod", nodes.len());
                 match user_of_claims(blocked) {
-                    // An eviction would not help: the successor of that pod uses the claim too.
+                    // Do not advise an eviction, because the replacement of that pod would use the
+                    // claim too.
                     Some(pod) => advice
                         .because(format!(
                             "pod {} uses its claim, which allows only one pod",

@@ -1,4 +1,5 @@
-//! VolumeZone: a pod runs in the zone that stands on its volumes.
+//! VolumeZone: refuses nodes outside the zones and regions that the labels of the pod's volumes
+//! name.
 
 #[cfg(test)]
 mod tests;
@@ -19,14 +20,14 @@ use crate::snapshot::{NodeSet, NodeTable, PodInfo, View, VolumesView};
 pub const NAME: &str = "VolumeZone";
 
 const REASON: &str = "node(s) had no available volume zone";
-/// The labels that tell zone and region, in their old and their new names.
+/// The zone and region labels that a volume can have, each paired with its current name.
 const LABELS: [(&str, &str); 4] = [
     ("failure-domain.beta.kubernetes.io/zone", "topology.kubernetes.io/zone"),
     ("failure-domain.beta.kubernetes.io/region", "topology.kubernetes.io/region"),
     ("topology.kubernetes.io/zone", "topology.kubernetes.io/zone"),
     ("topology.kubernetes.io/region", "topology.kubernetes.io/region"),
 ];
-/// Stands between the zones of a volume that is in several of them.
+/// The separator between zones in the label of a volume that is in several zones.
 const DELIMITER: &str = "__";
 
 pub const REGISTRATION: Registration = Registration {
@@ -44,7 +45,8 @@ pub const REGISTRATION: Registration = Registration {
 #[derive(Debug)]
 pub struct VolumeZone;
 
-/// A label of a volume: what a node has to say under it, or under its new name.
+/// A zone or region label of a volume. A node must have one of `values` for `key`, or else for
+/// `new_key`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Zones {
     key: &'static str,
@@ -121,7 +123,8 @@ impl Filter for ZoneFilter<'_> {
 }
 
 impl ZoneFilter<'_> {
-    /// A node that tells nothing of zones is taken to be in all of them.
+    /// Whether a node with these labels is in the zones of the volumes. A node without any zone or
+    /// region label always passes.
     fn passes(&self, labels: &Labels) -> bool {
         if !LABELS.iter().any(|(key, _)| labels.contains_key(key)) {
             return true;
@@ -133,10 +136,11 @@ impl ZoneFilter<'_> {
     }
 }
 
-/// Where the volumes of a pod are. An error says why a claim has none.
+/// Returns the zone and region labels of the pod's volumes. Returns an error if a claim should have
+/// a volume but has none.
 fn zones(pod: &PodInfo, view: &View<'_>) -> Result<Vec<Zones>, String> {
     let mut zones = Vec::new();
-    // Claims that are made for the pod alone are not looked at.
+    // The claims of ephemeral volumes are not checked.
     for name in pod.named_claims() {
         let volume = volume(pod, name, view.volumes())?;
         zones.extend(volume.into_iter().flat_map(zones_of));
@@ -144,7 +148,8 @@ fn zones(pod: &PodInfo, view: &View<'_>) -> Result<Vec<Zones>, String> {
     Ok(zones)
 }
 
-/// The volume of a claim, none for a claim that waits for its pod. An error says why there is none.
+/// Returns the volume of a claim, or None for an unbound `WaitForFirstConsumer` claim. If the
+/// volume is missing for any other reason, returns that reason as an error.
 fn volume<'a>(
     pod: &PodInfo,
     name: &Str,
@@ -172,7 +177,7 @@ fn volume<'a>(
     volumes.shown().volume(&claim.volume).map(|volume| Some(&**volume)).ok_or_else(missing)
 }
 
-/// What a volume's labels tell of its zone and region. What cannot be read is left out.
+/// Parses the zone and region labels of a volume. Malformed labels are left out.
 fn zones_of(volume: &VolumeInfo) -> Vec<Zones> {
     let told = LABELS.iter().filter_map(|(key, new_key)| {
         let values = volume.labels.get(key)?.split(DELIMITER).map(str::trim);

@@ -40,7 +40,7 @@ fn a_pod_stays_in_the_zones_of_its_volumes() {
     };
     check((ZONE, "a"), &["b", "r"]);
     check((ZONE, "a__b"), &["r"]);
-    // The old name of the label on the volume is met by the new one on the node.
+    // A volume with the deprecated zone label matches a node with the current label.
     check((BETA_ZONE, "b"), &["a", "r"]);
     check(("topology.kubernetes.io/region", "r"), &["a", "b"]);
     check((ZONE, "a__"), &[]);

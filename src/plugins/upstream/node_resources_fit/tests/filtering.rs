@@ -1,4 +1,4 @@
-//! The rules of this room, as tables of input and expected answer.
+//! Tests of the filter of NodeResourcesFit.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -43,16 +43,16 @@ fn a_node_is_refused_for_everything_that_it_lacks() {
     check(&[("ephemeral-storage", "10Gi")], never(&["Insufficient ephemeral-storage"]));
     check(&[("a.b/gpu", "2")], lacks(&["Insufficient a.b/gpu"]));
     check(&[("a.b/gpu", "3")], never(&["Insufficient a.b/gpu"]));
-    // One resource without hope is enough for the whole node.
+    // If one request exceeds the node's whole capacity, the refusal is unresolvable.
     check(
         &[("memory", "9Gi"), ("cpu", "4"), ("a.b/gpu", "2")],
         never(&["Insufficient cpu", "Insufficient memory", "Insufficient a.b/gpu"]),
     );
-    // Nobody offers it; of the second some is taken all the same.
+    // No node offers these resources, although a running pod requests `a.b/lost`.
     check(&[("a.b/none", "1")], never(&["Insufficient a.b/none"]));
     check(&[("a.b/lost", "1")], never(&["Insufficient a.b/lost"]));
     check(&[("a.b/none", "0"), ("a.b/lost", "0"), ("cpu", "0")], None);
-    // Not a resource of the scheduler.
+    // The scheduler ignores requests with these resource names.
     check(&[("gpu", "1"), ("pods", "200")], None);
     check(&[("memory", "8Ei")], never(&["Insufficient memory"]));
 }
@@ -119,7 +119,8 @@ fn pods_that_only_might_come_or_go_count() {
 
 #[test]
 fn amounts_of_any_size_are_compared_exactly_on_any_number_of_nodes() {
-    // More nodes than two words of a set hold: every offer against every amount that is taken.
+    // One node for each pair of capacity and used amount. These nodes fill more than two machine
+    // words of a `NodeSet`.
     let mut nodes = Vec::new();
     let mut placed = Vec::new();
     let mut amounts = Vec::new();

@@ -1,4 +1,4 @@
-//! The rules of this room, as tables of input and expected answer.
+//! Tests of the score of NodeResourcesFit.
 
 use super::*;
 use crate::plugins::fixture::Scored;
@@ -43,7 +43,7 @@ fn strategies_score_what_is_left_or_taken() {
     let least = |resources| strategy("LeastAllocated", resources);
     let most = |resources| strategy("MostAllocated", resources);
     let half = [("cpu", "500m")];
-    // CPU 62, and memory 73: a container that asks for none counts 200 MiB.
+    // CPU scores 62 and memory 73. A container without a memory request is scored as 200 MiB.
     check(Value::Null, &half, 67);
     check(least(json!(null)), &half, 67);
     check(least(json!([{"name": "cpu", "weight": 3}, {"name": "memory"}])), &half, 64);
@@ -51,19 +51,20 @@ fn strategies_score_what_is_left_or_taken() {
     check(most(json!([])), &half, 31);
     check(ratio(&[(0, 0), (100, 10)], json!([])), &half, 32);
     check(ratio(&[(0, 10), (100, 0)], json!([])), &half, 69);
-    // An explicit 0 stays 0: memory 75.
+    // An explicit request of 0 gets no default, so memory scores 75.
     check(Value::Null, &[("cpu", "500m"), ("memory", "0")], 68);
-    // More than there is.
+    // The pod requests more than the node has.
     check(Value::Null, &[("cpu", "9"), ("memory", "99Gi")], 0);
     check(most(json!([])), &[("cpu", "9"), ("memory", "99Gi")], 100);
     check(ratio(&[(0, 10), (100, 1)], json!([])), &[("cpu", "9"), ("memory", "99Gi")], 10);
-    // A scalar resource counts only for pods that ask for it, storage always.
+    // An extended resource is scored only for pods that request it. Ephemeral storage is always
+    // scored.
     let gpu = || json!([{"name": "a.b/gpu"}, {"name": "cpu"}]);
     check(least(gpu()), &half, 62);
     check(least(gpu()), &[("cpu", "500m"), ("a.b/gpu", "1")], 56);
     let storage = json!([{"name": "ephemeral-storage"}, {"name": "cpu"}]);
     check(least(storage), &half, 81);
-    // Nothing that counts.
+    // If none of the configured resources is scored, the score is 0.
     check(least(json!([{"name": "a.b/gpu"}])), &half, 0);
     check(most(json!([{"name": "a.b/none"}])), &[("a.b/none", "1")], 0);
     check(most(json!([{"name": "pods"}, {"name": "gpu"}, {"name": ""}])), &[("gpu", "1")], 0);
@@ -88,7 +89,7 @@ fn a_shape_is_level_outside_its_points_and_what_it_scores_0_does_not_count() {
     check(&[(50, 3)], cpu(), [30; 11]);
     let rising = [0, 10, 20, 30, 40, 50, 60, 70, 80, 90, 100];
     check(&[(0, 0), (100, 10)], cpu(), rising);
-    // Memory is offered nowhere, and so counts nowhere.
+    // No node offers memory, so only CPU is scored.
     check(&[(0, 0), (100, 10)], json!([]), rising);
 }
 
@@ -107,7 +108,7 @@ fn pod_level_resources_do_not_count_and_init_containers_do() {
     check(pod("a").requests(&[("cpu", "500m")]), 67);
     check(whole(pod("a").requests(&[("cpu", "500m")])), 67);
     check(pod("a").init_container(asks("3", "12Gi")), 0);
-    // Without containers nothing is asked for.
+    // A pod without containers requests nothing, not even the defaults.
     check(pod("a"), 75);
     check(pod("a").requests(&[]).requests(&[]), (70 + 72) / 2);
 }
@@ -118,7 +119,7 @@ fn shares_are_exact_for_amounts_of_any_size() {
     let mut placed = Vec::new();
     let mut amounts = Vec::new();
     for (round, offer) in EDGES.into_iter().enumerate() {
-        // Some blocks hold usual amounts only, and others all kinds.
+        // Some blocks of nodes have only small amounts, for the fast path. Others have all sizes.
         for taken in EDGES.into_iter().cycle().skip(round).take(70) {
             let taken = if round < 4 { taken % (1 << 46) } else { taken };
             let name = format!("n{}", amounts.len());
@@ -151,7 +152,8 @@ fn shares_are_exact_for_amounts_of_any_size() {
 
 #[test]
 fn shares_are_rounded_down_at_every_whole_percent() {
-    // Just below, at and just above each whole percent of an odd amount near the limit of floats.
+    // Use amounts just below, at and just above each whole percent of the largest capacity that the
+    // fast path accepts.
     let offer = (1_i64 << 46) - 1;
     let mut taken = Vec::new();
     for percent in 1..=100 {

@@ -1,4 +1,4 @@
-//! From a decision to a bound claim.
+//! Tests of the steps from the decision for a claim until the claim is bound.
 
 use std::time::Duration;
 
@@ -42,7 +42,7 @@ fn set_volume(snapshot: &mut Snapshot, volume: VolumeBuilder) {
     snapshot.volumes.set_volume(VolumeInfo::new(&volume.build()));
 }
 
-/// The same decisions after their writes were carried out.
+/// Marks the decisions as written to the API server.
 fn written(mut decisions: Vec<ClaimDecision>) -> Vec<ClaimDecision> {
     for decision in &mut decisions {
         let (ClaimDecision::Bind { written, .. } | ClaimDecision::Provision { written, .. }) =
@@ -84,7 +84,7 @@ fn a_volume_that_is_there_is_bound_in_steps() {
     assert!(waits(&ask(&snapshot, &decisions, 2)));
     set_claim(&mut snapshot, made(claim("data")).bound_to("v"));
     assert_eq!(ask(&snapshot, &decisions, 3), Progress::Done);
-    // After a restart nobody remembers the decision, and the objects say the same.
+    // After a restart, the decisions are lost, but the API objects alone give the same result.
     assert_eq!(ask(&snapshot, &[], 0), Progress::Done);
 }
 
@@ -113,7 +113,8 @@ fn a_volume_that_is_to_be_made_is_bound_in_steps() {
     assert_eq!(ask(&snapshot, &decisions, 0), Progress::Do(vec![write]));
     set_claim(&mut snapshot, tied("n1"));
     assert!(waits(&ask(&snapshot, &decisions, 1)));
-    // A restart in the middle: the same node is decided on again, and there is nothing to write.
+    // After a restart at this point, the same node is chosen again, and nothing needs to be
+    // written.
     let again = decide(&snapshot, "n1");
     assert!(waits(&ask(&snapshot, &again, 0)));
     set_claim(&mut snapshot, tied("n1").bound_to("v"));
@@ -241,7 +242,7 @@ fn another_pod_of_the_same_claim_follows_the_decision() {
     assert_eq!(fits(&snapshot, shares()), [true, false]);
     snapshot.forget_claims("p");
     assert_eq!(fits(&snapshot, shares()), [true, true]);
-    // The same with a volume that is there: nobody else gets it.
+    // An existing volume that was chosen for one claim is not available to other claims.
     let taken = ClaimDecision::Bind {
         claim: PodKey::new("default", "data"),
         volume: "v".into(),

@@ -1,4 +1,4 @@
-//! Which nodes the claims of a pod leave.
+//! Tests of which nodes the filter accepts for the claims of a pod.
 
 use super::super::{
     REASON_BIND_CONFLICT, REASON_IMMEDIATE, REASON_NO_SPACE, REASON_NO_VOLUME, REASON_NODE_CONFLICT,
@@ -16,7 +16,8 @@ use crate::testing::storage::{
 };
 use crate::testing::{PodBuilder, node, pod};
 
-/// Three nodes; class `local` is made by hand, class `made` by driver `d`, class `early` at once.
+/// A cluster of three nodes and three classes: `local` has static volumes, `made` is provisioned by
+/// driver `d`, and `early` uses immediate binding.
 fn storage(volumes: Vec<VolumeBuilder>, claims: Vec<ClaimBuilder>) -> Snapshot {
     let mut snapshot = cluster(["n1", "n2", "n3"].map(node), []);
     let classes = [
@@ -101,7 +102,8 @@ fn a_pod_whose_claims_cannot_be_used_is_rejected_with_the_reason() {
         claim("data"),
         claim("data").class("early"),
         claim("data").class("unknown"),
-        // Somebody has chosen a volume for it and the controller has not confirmed that.
+        // The claim names a volume, but the PersistentVolume controller has not confirmed the
+        // binding.
         claim("data").class("made").with(|claim| claim.spec.volume_name = "v".into()),
     ] {
         check(vec![immediate], data(), REASON_IMMEDIATE);
@@ -279,7 +281,8 @@ fn room_that_was_promised_is_gone_until_the_driver_tells_of_it_anew() {
     assert!(fits(&snapshot));
     snapshot.assume_claims(&"other".into(), &[decision]);
     assert!(!fits(&snapshot));
-    // A newer object that cannot know of the volume yet changes nothing.
+    // An update of the CSIStorageCapacity frees no storage while the other claim is unbound,
+    // because the update cannot include that claim's volume yet.
     room.metadata.resource_version = "2".into();
     snapshot.volumes.set_capacity(CapacityInfo::new(&room));
     assert!(!fits(&snapshot));
@@ -331,7 +334,7 @@ fn a_claim_that_ties_a_sibling_to_its_node_no_longer_wakes_the_pod() {
     let sibling = || claim("data-db-0");
     check(&member, sibling().selected("n1"), sibling(), Hint::Queue);
     check(&member, sibling().selected("n1"), sibling().selected("n2"), Hint::Queue);
-    // A volume that was made for another node than the one that stands on the claim.
+    // The sibling's claim gets a volume, which may be on another node than the selected one.
     check(&member, sibling().selected("n1"), sibling().selected("n1").bound_to("v"), Hint::Queue);
     check(&member, sibling().selected("n1"), sibling().selected("n1").version("2"), Hint::Skip);
     check(&member, sibling(), sibling().selected("n1"), Hint::Skip);

@@ -1,4 +1,4 @@
-//! How nodes score by their storage.
+//! Tests of how nodes are scored by their storage.
 
 use super::{HOST, local, plugin};
 use crate::api;

@@ -35,7 +35,7 @@ fn set(
     snapshot
 }
 
-/// The refused nodes, and whether each is left to a sibling.
+/// Returns the refused nodes, each with whether it was refused because a sibling needs it.
 fn refused(snapshot: &Snapshot, pod: PodBuilder) -> Vec<(String, bool)> {
     let refused = filter(&plugin(), pod, snapshot).refused.into_iter();
     refused.map(|(node, status)| (node, status.message() == REASON_SIBLING)).collect()
@@ -51,16 +51,17 @@ fn a_node_for_which_a_volume_is_made_is_left_to_the_sibling_that_needs_it() {
     let waiting = || vec![member(0), member(1)];
     let snapshot = set(vec![], tied(), vec![], waiting());
     assert_eq!(refused(&snapshot, member(1)), left("n1"));
-    // The sibling itself goes there.
+    // The sibling itself can go only to its selected node.
     assert_eq!(refused(&snapshot, member(0)), [("n2".to_owned(), false)]);
-    // Only if the two keep each other off, belong together, and the sibling is no less important.
+    // The node is reserved only if the two pods have anti-affinity to each other and the same
+    // controller, and if the sibling's priority is not lower.
     assert_eq!(refused(&snapshot, member(1).priority(1)), []);
     let stranger = member(1).with(|pod| pod.metadata.owner_references.clear());
     assert_eq!(refused(&snapshot, stranger), []);
     let tame = |ordinal| member(ordinal).with(|pod| pod.spec.affinity = None);
     let tame_set = set(vec![], tied(), vec![], vec![tame(0), tame(1)]);
     assert_eq!(refused(&tame_set, tame(1)), []);
-    // Once it stands on a node, anti-affinity speaks for itself.
+    // Once the sibling is no longer pending, this filter leaves the matter to InterPodAffinity.
     let mut snapshot = set(vec![], tied(), vec![], waiting());
     snapshot.unset_waiting(&PodInfo::new(&member(0).build()));
     assert_eq!(refused(&snapshot, member(1)), []);
@@ -73,11 +74,11 @@ fn a_volume_ties_more_tightly_than_a_node_that_stands_on_a_claim() {
     let waiting = || vec![member(0), member(1)];
     let snapshot = set(vec![volume(0, "n1")], vec![bound(0), data(1)], vec![], waiting());
     assert_eq!(refused(&snapshot, member(1)), left("n1"));
-    // The tie of the other is given up, as no volume is made yet.
+    // Member 1 gives up its selected node, because its volume does not exist yet.
     let claims = vec![bound(0), data(1).selected("n1")];
     let snapshot = set(vec![volume(0, "n1")], claims, vec![], waiting());
     assert_eq!(refused(&snapshot, member(1)), left("n1"));
-    // With equal ties nobody waits for the other: whoever is first takes it.
+    // If both pods are tied to the node equally firmly, the first one to be scheduled gets it.
     let claims = vec![data(0).selected("n1"), data(1).selected("n1")];
     let snapshot = set(vec![], claims, vec![], waiting());
     let other = [("n2".to_owned(), false)];
@@ -86,7 +87,7 @@ fn a_volume_ties_more_tightly_than_a_node_that_stands_on_a_claim() {
     let volumes = vec![volume(0, "n1"), volume(1, "n1")];
     let snapshot = set(volumes, vec![bound(0), bound(1)], vec![], waiting());
     assert_eq!(refused(&snapshot, member(1)), other);
-    // A volume that several nodes reach ties to none of them.
+    // A volume that several nodes can access reserves none of them.
     let wide = crate::testing::storage::volume("v0").reached_from(HOST, &["n1", "n2"]);
     let mut snapshot = set(vec![wide], vec![bound(0), data(1)], vec![], waiting());
     snapshot.set_node(crate::snapshot::NodeInfo::new(&node("n3").build()));
@@ -130,7 +131,7 @@ fn another_node_is_written_over_one_that_anti_affinity_takes_away() {
         plugin().pre_bind(&waiting, &"n2".into(), &decisions, &snapshot, Default::default());
     let Progress::Do(writes) = progress else { panic!("{progress:?}") };
     assert!(matches!(&writes[..], [Write::SelectNode { node, .. }] if &**node == "n2"));
-    // Without such a pod the node stays the only one, as upstream has it.
+    // Without a conflicting pod, the selected node stays the only choice, as in kube-scheduler.
     let snapshot = set(vec![], vec![data(0).selected("n1")], vec![], vec![member(0)]);
     assert_eq!(refused(&snapshot, member(0)), [("n2".to_owned(), false)]);
 }
