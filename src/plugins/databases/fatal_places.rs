@@ -1,4 +1,5 @@
-//! The places in which a member would be one too many, so that one failure stops its database.
+//! Finds the *fatal* places for a member. A domain is fatal if it has more members than the
+//! database can lose, so that its failure stops the database.
 
 use std::collections::BTreeSet;
 
@@ -18,11 +19,12 @@ pub(crate) struct FatalPlaces<'a> {
 struct Others<'a> {
     units: Units,
     levels: Vec<&'a LevelDomains>,
-    /// The limit of a policy, if it is below what the group can lose.
+    /// The `maxMembers` of a policy, if it is lower than the number of members that the group can
+    /// lose.
     max_members: Option<u32>,
 }
 
-/// The most members of a group in each domain of a level.
+/// The maximum number of a group's members that each domain of a level may have.
 #[derive(Clone, Copy)]
 struct Limit<'a> {
     units: &'a Units,
@@ -46,8 +48,9 @@ impl<'a> FatalPlaces<'a> {
         Self { pod, domains, groups: groups.collect() }
     }
 
-    /// The nodes on which the pending member makes a domain fatal. That says nothing of its
-    /// placement if its pool has one zone, or if three zones would be too few as well.
+    /// Returns the nodes on which the pending member would make a domain fatal. A level above hosts
+    /// is ignored if no placement could be safe on it: if the pod's eligible nodes are all in one
+    /// domain, or if the domains would be too few even if there were three.
     pub(crate) fn nodes(&self, view: &View<'_>) -> NodeSet {
         let eligible = eligible_once_ready(self.pod, view);
         full_nodes(self.fatal_limits().filter(|Limit { units, level, .. }| {
@@ -59,7 +62,8 @@ impl<'a> FatalPlaces<'a> {
         }))
     }
 
-    /// Whether a node is one of these. That is asked for each binding, and mostly quick to deny.
+    /// Whether `node` is in [`Self::nodes`]. This is called for each binding, so a quick check,
+    /// which rules out most nodes, comes first.
     pub(crate) fn contains(&self, node: NodeIndex, view: &View<'_>) -> bool {
         let mut limits = self
             .fatal_limits()
@@ -67,22 +71,25 @@ impl<'a> FatalPlaces<'a> {
         limits.any(|limit| limit.is_reached_at(node)) && self.nodes(view).contains(node)
     }
 
-    /// Whether this host has more members than a group of the pod can lose.
+    /// Whether the host `own`, with the pod on it, has more members of one of the pod's groups than
+    /// that group can lose.
     pub(crate) fn is_crowded(&self, own: NodeIndex) -> bool {
         self.fatal_limits().any(|limit| limit.level.key == HOST && limit.is_reached_at(own))
     }
 
-    /// The nodes that break a limit that `own` keeps, including the `maxMembers` of a policy, and
-    /// the hosts that the member would crowd.
+    /// Returns the nodes that would be worse for the member than its node `own`: the nodes that
+    /// break a limit that `own` satisfies, including a policy's `maxMembers`, and the hosts that
+    /// would get more members than the group can lose.
     pub(crate) fn worse_than(&self, own: NodeIndex) -> NodeSet {
         let mut worse = full_nodes(self.kept_at(own));
         self.full_declared_domains(own).for_each(|hosts| worse.union_with(hosts));
         worse
     }
 
-    /// Whether the member can end in a worse place than `own` if it may go to any node in `reach`.
-    /// The members there count as if they shared one domain, because Karpenter can replace several
-    /// nodes by one. An autoscaler sees the member's own anti-affinity, so that protects a level.
+    /// Whether the member could end up in a worse place than its node `own` if it may go to any
+    /// node in `reach`. The other members near these nodes are counted as if they shared one
+    /// domain, because Karpenter can replace several nodes by one. A level is safe if the member's
+    /// own required anti-affinity covers it, because autoscalers respect that.
     pub(crate) fn are_within(&self, reach: &NodeSet, own: NodeIndex) -> bool {
         let terms = &self.pod.template.terms.required_anti_affinity;
         let keeps_apart = |level: &LevelDomains| {
@@ -106,8 +113,9 @@ impl<'a> FatalPlaces<'a> {
         self.groups.iter().flat_map(|group| group.limits(group.units.tolerance))
     }
 
-    /// The limits that a next place must keep. To leave one crowded host for another only gathers
-    /// the members.
+    /// Returns the limits that the member must satisfy if it moves away from `node`: those that
+    /// `node` satisfies, and always the fatal limit per host. Moving from one crowded host to
+    /// another would only concentrate the members.
     fn kept_at(&self, node: NodeIndex) -> impl Iterator<Item = Limit<'_>> {
         let stated = self.groups.iter().filter_map(|group| Some(group.limits(group.max_members?)));
         let fatal =

@@ -32,7 +32,7 @@ pub(crate) use self::reach::{has_volume, reaching_claims_of};
 pub(crate) use self::room_reserve::NAME as ROOM_RESERVE;
 use crate::framework::Registration;
 
-/// In the order in which they run unless a profile says otherwise.
+/// The database plugins, in the order in which they run unless a profile says otherwise.
 pub(super) const PLUGINS: [Registration; 9] = [
     claims_fit::REGISTRATION,
     room_look_ahead::REGISTRATION,

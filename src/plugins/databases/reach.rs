@@ -1,27 +1,28 @@
-//! The nodes that reach the volumes of a member.
+//! Finds the nodes from which the volumes of a member can be accessed.
 
 use crate::model::{Labels, NodeTerms, PodKey, Str};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, PodVolume, View};
 
-/// Those of the nodes that reach all existing volumes of the pod.
+/// Returns the nodes in `nodes` that can access all existing volumes of the pod.
 pub fn reaching_claims_of(pod: &PodInfo, nodes: NodeSet, view: &View<'_>) -> NodeSet {
     let claims = pod.volumes.iter().filter_map(PodVolume::claim);
     reaching(nodes, claims.map(|(name, _)| name.clone()), &pod.key.namespace, view)
 }
 
-/// Whether the pod has a volume that some nodes do not reach.
+/// Whether the pod has an existing volume with a node affinity, which restricts its nodes.
 pub fn has_volume(pod: &PodInfo, view: &View<'_>) -> bool {
     affinities(pod, view).next().is_some()
 }
 
-/// Whether the pod has a volume that only one node reaches.
+/// Whether the pod has a volume that only one node can access.
 pub(super) fn has_local_volume(pod: &PodInfo, view: &View<'_>) -> bool {
     let mut labels = affinities(pod, view).filter_map(NodeTerms::demanded_label);
     labels.any(|label| names_one_node(label, view))
 }
 
-/// Whether a new host beside this one would reach all volumes of the pod. It has the same zone and
-/// region, and any other label that this host shares with another one.
+/// Whether a new host like `beside` could access all volumes of the pod. The new host is assumed to
+/// have the same zone, region and rack, and every other label that `beside` shares with another
+/// node.
 pub(super) fn new_host_reaches(pod: &PodInfo, beside: NodeIndex, view: &View<'_>) -> bool {
     let table = view.nodes();
     let is_inherited = |(key, value): &(&Str, &Str)| {
@@ -34,7 +35,7 @@ pub(super) fn new_host_reaches(pod: &PodInfo, beside: NodeIndex, view: &View<'_>
     affinities(pod, view).all(|terms| terms.matches("a new host", &labels).unwrap_or(false))
 }
 
-/// Whether the cluster has any volume that only one node reaches.
+/// Whether the cluster has any volume that only one node can access.
 pub(super) fn has_local_volumes(view: &View<'_>) -> bool {
     view.volumes().shown().demanded_labels().any(|label| names_one_node(label, view))
 }
@@ -55,7 +56,8 @@ fn affinities<'a>(pod: &'a PodInfo, view: &'a View<'_>) -> impl Iterator<Item = 
     })
 }
 
-/// Those of the nodes that reach the volumes of the claims. Unbound claims limit nothing.
+/// Returns the nodes in `nodes` that can access the volumes of `claims`. Unbound claims are
+/// ignored.
 pub fn reaching(
     mut nodes: NodeSet,
     claims: impl Iterator<Item = Str>,

@@ -14,14 +14,15 @@ use crate::plugins::usable::{expected_zones, lost_hosts, new_claims, soon_usable
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-/// A group of the pod, without the pod.
+/// A group that the pod belongs to, with all its members except the pod.
 struct Others<'a> {
     membership: &'a Membership,
     units: Units,
     levels: Vec<&'a LevelDomains>,
 }
 
-/// None if `node` is as safe as any other for the groups that count members of this kind.
+/// Returns the places that would be safer for the pod than `node`, or None if there are none. Only
+/// the groups that count units of this `kind`, voters or racks, are considered.
 pub(super) fn safer_places(
     pod: &PodInfo,
     view: &View<'_>,
@@ -45,7 +46,8 @@ pub(super) fn safer_places(
 
     let mut zones = helpful_zones(pod, view, &crowded, node, &usable);
 
-    // A volume that a whole zone reaches does not keep its member on one host.
+    // Find the level to which new volumes will tie the pod. Narrower levels can be ignored: with a
+    // zonal volume, the member can still move to another host of its zone later.
     let pinned_by = pinning_level(pod, view, &domains);
     let mut out_of_reach = NodeSet::default();
     let mut is_precaution = false;
@@ -57,7 +59,8 @@ pub(super) fn safer_places(
         if tipped == 0 {
             zones.clear();
         }
-        // A zone that has nodes but no member is as good as one that is expected.
+        // An existing zone without a member is as safe as a zone that is expected to get a node, so
+        // its nodes are worth waiting for too.
         if !zones.is_empty() {
             let free = without_members(&usable, &crowded, &domains);
             nodes.union_with(&free);
@@ -74,7 +77,8 @@ pub(super) fn safer_places(
     if is_precaution && nodes.is_empty() {
         nodes = usable.iter().filter(|other| limits.prefer_for_shrinking(*other, node)).collect();
         out_of_reach = nodes.clone();
-        // Mostly, a later member would order a node there anyway.
+        // Waiting is worthwhile in zones where an autoscaler can add a node, because a later member
+        // would usually need a new node there anyway.
         protecting = growth.in_growing_zones(&nodes);
     }
 
@@ -120,7 +124,8 @@ fn crowded_groups<'a>(
     groups.filter(|group| group.is_crowded_at(node, domains)).collect()
 }
 
-/// The zones without a node for the pod, unless no group would gain from them.
+/// Returns the zones that may get their first node for the pod. Returns no zones if none of the
+/// groups would be safer with them.
 fn helpful_zones(
     pod: &PodInfo,
     view: &View<'_>,
@@ -133,8 +138,9 @@ fn helpful_zones(
     if zones.is_empty() || groups.iter().any(gains) { zones } else { Vec::new() }
 }
 
-/// The cordoned hosts without a member, if the pod would join one on `node`. Their database may
-/// survive the loss of both, but its budget lets only one go, which can block the next drain.
+/// If `node` already has another member, returns the cordoned hosts that have none. The database
+/// may survive the loss of two members on one host. But its disruption budget allows only one
+/// eviction, so sharing a host can block the next drain.
 fn cordoned_free_hosts(
     groups: &[Others<'_>],
     node: NodeIndex,
@@ -160,8 +166,9 @@ fn without_members(nodes: &NodeSet, groups: &[Others<'_>], domains: &FailureDoma
     nodes.iter().filter(is_free).collect()
 }
 
-/// Counts the domains, down to a level, that the pod would push over a limit on `node`. Also
-/// returns those of `nodes` where it would push fewer. Only these are worth a wait.
+/// Returns how many domains the pod would push over a limit if it went to `node`, ignoring levels
+/// narrower than `level`. Also returns the nodes in `nodes` on which that number is lower. Only
+/// these nodes are worth waiting for.
 fn gains(
     groups: &[Others<'_>],
     level: &Str,
@@ -176,8 +183,9 @@ fn gains(
 }
 
 impl Others<'_> {
-    /// Whether the node shares a domain with another member. False for a group that cannot lose a
-    /// member, because no placement protects it. A single zone or host counts: more may come.
+    /// Whether the node shares a domain with another member. Returns false for a group that cannot
+    /// lose a member, because no placement protects it. Sharing the cluster's only zone or host
+    /// counts too, because more may be added.
     fn is_crowded_at(&self, node: NodeIndex, domains: &FailureDomains) -> bool {
         self.units.tolerance > 0 && self.exceeds(1, node, domains)
     }
@@ -202,9 +210,10 @@ impl Others<'_> {
             .any(|level| level.key == HOST && self.units.overfill_at(level, node, limit))
     }
 
-    /// The hosts of each domain that the pod would push over a limit: over what the group can lose,
-    /// or over the `maxMembers` of a policy. A domain that is over it already gets no worse. Levels
-    /// below `narrowest` do not count, because the pod can move between their domains later.
+    /// Returns the hosts of each domain that the pod would push over a limit: the number of members
+    /// that the group can lose, or a policy's `maxMembers`. Domains that are already over the limit
+    /// are left out, because they get no worse. Levels below `narrowest` are ignored, because the
+    /// pod can move between their domains later.
     fn tipping(&self, narrowest: &Str, domains: &FailureDomains) -> Vec<NodeSet> {
         let definition = &self.membership.definition;
         let units = &self.units;
@@ -234,7 +243,8 @@ impl Others<'_> {
         tipping
     }
 
-    /// Whether the pod would make the zone of `node` fatal, although three zones are enough.
+    /// Whether the pod would give the zone of `node` one more member than the group can lose,
+    /// although the group could be spread safely over three zones.
     fn lacks_zone(&self, node: NodeIndex) -> bool {
         let Units { size, tolerance, .. } = self.units;
         self.levels.iter().find(|level| level.key == ZONE).is_some_and(|zones| {
@@ -244,7 +254,8 @@ impl Others<'_> {
         })
     }
 
-    /// Whether the zone of `node` would be closed to the pod if the cluster had `more` zones.
+    /// Whether the zone of `node` would be over its limit with the pod if the cluster had `more`
+    /// additional zones. If so, the group benefits from these zones.
     fn gains_from(&self, more: usize, node: NodeIndex, usable: &NodeSet) -> bool {
         let definition = &self.membership.definition;
         self.levels.iter().find(|level| level.key == ZONE).is_some_and(|zones| {
@@ -255,11 +266,12 @@ impl Others<'_> {
     }
 }
 
-/// The narrowest level to which the new volumes of a pod would tie it. None if they would not.
+/// Returns the narrowest level, such as zone or host, to which the pod's new volumes would tie it.
+/// Returns None if they would not restrict the pod.
 fn pinning_level(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Option<Str> {
     let depth = |key: &Str| domains.levels.iter().position(|level| level.key == *key);
     new_claims(pod, view)
-        // An ephemeral volume ends with its pod.
+        // Ephemeral volumes are ignored, because they are deleted with their pod.
         .filter(|claim| pod.named_claims().any(|name| *name == claim.key.name))
         .filter_map(|claim| reach_of(claim, view))
         .map(|key| match depth(&key) {
@@ -270,8 +282,9 @@ fn pinning_level(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Op
         .max_by_key(|key| depth(key).unwrap_or(usize::MAX))
 }
 
-/// The label to which the new volume of a claim would be tied. None if all nodes would reach it.
-/// This is read from another volume of its class. Without one, the volume is assumed to be local.
+/// Returns the node label to which the claim's new volume would be tied, or None if all nodes could
+/// access the volume. The label is inferred from another volume of the same class. If there is no
+/// such volume, the new one is assumed to be local.
 fn reach_of(claim: &ClaimInfo, view: &View<'_>) -> Option<Str> {
     let Some(example) = view.snapshot().volumes.example_of(&claim.class) else {
         return Some(HOST.into());
@@ -280,7 +293,8 @@ fn reach_of(claim: &ClaimInfo, view: &View<'_>) -> Option<Str> {
     match &example.affinity {
         Some(terms) => {
             let key: Str = terms.demanded_label().map_or(HOST.into(), |(key, _)| key.clone());
-            // With a single zone, all nodes also reach a zonal volume.
+            // A volume that all nodes can access is regional only if the cluster has several zones.
+            // With a single zone, all nodes can also access a zonal volume.
             let is_regional = !is_zone_label(&key)
                 && view.topology(&ZONE.into()).len() > 1
                 && view.nodes().present().is_subset(&view.nodes_reaching(example));

@@ -13,13 +13,14 @@ pub(super) struct NewVolumes<'a> {
     pub bytes: i64,
 }
 
-/// The static volumes that the largest new claim of a pod could get, by the index of the node.
+/// The free static volumes that the pod's largest new claim could get. The vectors are indexed by
+/// node.
 pub(super) struct FreeDisks {
-    /// How many claims of that class the pod has.
+    /// How many new claims the pod has in the class of its largest claim.
     pub wanted: f32,
-    /// A disk that several nodes reach counts in equal parts for each.
+    /// The number of free volumes on each node. A volume that n nodes can access adds 1/n to each.
     pub counts: Vec<f32>,
-    /// The bytes of the smallest disk, which is the one that VolumeBinding takes.
+    /// The size in bytes of each node's smallest free volume, which VolumeBinding would choose.
     pub smallest: Vec<f32>,
 }
 
@@ -42,7 +43,8 @@ pub(super) fn new_volumes<'a>(pod: &'a PodInfo, view: &'a View<'a>) -> Vec<NewVo
 }
 
 impl FreeDisks {
-    /// None if drivers create all new volumes of the pod.
+    /// Collects the free static volumes for the pod. Returns None if all its new volumes are
+    /// provisioned dynamically, or if a free volume has no node affinity.
     pub(super) fn of(pod: &PodInfo, view: &View<'_>) -> Option<Self> {
         let volumes = view.volumes();
         let is_static = |class| volumes.shown().class(class).is_some_and(|c| !c.creates_volumes());
@@ -56,7 +58,7 @@ impl FreeDisks {
             smallest: vec![f32::INFINITY; view.nodes().places()],
         };
         for volume in volumes.available_for(largest) {
-            // A volume that all nodes reach makes no difference between them.
+            // Give up if a volume has no node affinity: every node can then serve the claim.
             volume.affinity.as_ref()?;
             let nodes = view.nodes_reaching(volume).to_vec();
             for node in nodes.iter().map(|node| node.index()) {

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::framework::{ArgsError, decode_args};
 use crate::placement::{Declaration, Topology, TopologyMemo};
 
-/// The arguments of the plugins that know failure domains.
+/// The arguments of the plugins that use failure domains.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 struct FailureDomainArgs {

@@ -1,4 +1,5 @@
-//! ClaimsFit: a pod goes to a node on which all its new volumes fit together, if it has one.
+//! ClaimsFit: places a pod on a node that has enough storage for all its new volumes together, if
+//! there is such a node.
 
 #[cfg(test)]
 mod tests;
@@ -35,7 +36,8 @@ pub struct ClaimsFit {
 struct EnoughStorage {
     /// The nodes with too little storage for the sum of the claims.
     short: NodeSet,
-    /// A required level will refuse these nodes later, so they are no alternative.
+    /// The nodes that a later filter will refuse because of a `Required` level. They are no
+    /// alternative to the nodes in `short`.
     refused_later: NodeSet,
 }
 
@@ -46,7 +48,7 @@ impl SetPlugin for ClaimsFit {
         view: &'a View<'a>,
     ) -> Prepared<ReadyFilter<'a>> {
         let mut short = NodeSet::default();
-        // VolumeBinding has checked each claim alone.
+        // VolumeBinding has already checked each single claim, so only sums need checking.
         for volumes in new_volumes(pod, view).iter().filter(|volumes| volumes.count > 1) {
             let storage = view.free_storage(volumes.class);
             for node in view.nodes().present().iter() {
@@ -73,7 +75,8 @@ impl Filter for EnoughStorage {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let mut open = nodes.clone();
         open.difference_with(&self.refused_later);
-        // Some drivers publish only their largest disk, so a short node is still worth a try.
+        // Refuse the nodes with too little storage only if another node remains. Some drivers
+        // publish only their largest disk, so the volumes may fit there after all.
         if !open.is_subset(&self.short) {
             let refused: NodeSet = self.short.intersection(nodes).collect();
             refusals.refuse_set(&refused, Status::unschedulable(REASON));

@@ -8,7 +8,8 @@ use crate::snapshot::volumes::{CapacityInfo, DriverInfo};
 use crate::testing::storage::{capacity, claim, class};
 use crate::testing::{node, pod};
 
-/// Which of two nodes with this free storage are refused to a pod with these claims of 60Gi each.
+/// Checks which of two nodes the filter refuses, given their `free` storage and the pod's `claims`
+/// of 60Gi each.
 fn check(free: [Option<&str>; 2], claims: &[&str], expected: &[&str]) {
     let names = ["a", "b"];
     let mut snapshot = cluster(names.map(|name| node(name).labels(&[(HOST, name)])), []);

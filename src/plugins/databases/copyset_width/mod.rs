@@ -1,5 +1,5 @@
-//! CopysetWidth: members go to hosts that already share groups, so that the failure of two
-//! hosts is less likely to stop any database.
+//! CopysetWidth: prefers to put members on hosts that already share other databases. Fewer pairs of
+//! hosts then share a database, so the failure of two hosts is less likely to stop any.
 
 #[cfg(test)]
 mod tests;
@@ -21,7 +21,8 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo, ResourceId, View};
 
 pub const NAME: &str = "CopysetWidth";
 
-/// A smaller width makes outages rarer, but puts more load on the peers of a failed host.
+/// The default number of other hosts with which a host shares databases. A smaller number makes
+/// outages rarer, but puts more load on the peers of a failed host.
 const SCATTER_WIDTH_DEFAULT: u32 = 4;
 
 pub const REGISTRATION: Registration = Registration {
@@ -36,9 +37,11 @@ pub const REGISTRATION: Registration = Registration {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 struct CopysetWidthArgs {
-    /// With how many others a host of average size shares groups, unless a policy sets it.
+    /// The number of other hosts with which a host of average size should share databases. A policy
+    /// can override it.
     scatter_width: u32,
-    /// All plugins for databases get this argument. This plugin needs only hosts.
+    /// The failure domains, which all database plugins get as an argument. This plugin ignores
+    /// them, because it needs only hosts.
     infrastructure: IgnoredAny,
 }
 
@@ -76,11 +79,12 @@ struct NewPairs<'a> {
     nodes: &'a [NodeIndex],
 }
 
-/// With how many others a host should share groups at most.
+/// The maximum number of other hosts with which a host should share databases.
 enum ScatterWidth<'a> {
     /// A policy sets the same number for all hosts.
     Fixed(u32),
-    /// A host of twice the size has twice the members, so it gets twice the number.
+    /// The limit is proportional to the host's size, because a host of twice the size has twice as
+    /// many members.
     BySize { per_size: f64, sizes: &'a [i64] },
 }
 
@@ -132,7 +136,8 @@ impl<'a> ScatterWidth<'a> {
         Self::BySize { per_size: f64::from(width) * usable.len() as f64 / total as f64, sizes }
     }
 
-    /// A width by size counts as rounded to the nearest number.
+    /// Whether sharing databases with `peers` other hosts exceeds the limit of `host`. A `BySize`
+    /// limit is rounded to the nearest integer.
     #[inline]
     fn is_exceeded(&self, host: NodeIndex, peers: u32) -> bool {
         match self {
@@ -145,7 +150,8 @@ impl<'a> ScatterWidth<'a> {
 }
 
 impl Score for NewPairs<'_> {
-    /// One point for each new pair, and two for each host that the pairs take over its width.
+    /// Gives a node one penalty point for each pair of hosts that would newly share a group, and
+    /// two for each host that would then exceed its scatter width.
     fn score(&self, scores: &mut [i64]) {
         let groups = self.view.snapshot().groups();
         let too_wide = |host: NodeIndex, new_pairs: usize| {
@@ -156,7 +162,8 @@ impl Score for NewPairs<'_> {
             (pairs + 1, wide + too_wide(*host, 1))
         };
 
-        // Most nodes share nothing with the hosts of the group, and would pair with each of them.
+        // Most nodes share no group with the hosts of the other members, so they would form a new
+        // pair with each of these hosts. Compute that case only once.
         let with_all = self.hosts.iter().fold((0, 0), add_pair);
         let peers = self.hosts.iter().flat_map(|host| groups.peers(*host));
         let related: NodeSet = peers.chain(self.hosts.iter().copied()).collect();

@@ -21,7 +21,7 @@ fn a_host_that_shares_a_group_already_is_better_than_a_new_one() {
         [member("x-0", "x").on("a"), member("x-1", "x").on("b"), member("y-0", "y").on("a")],
     );
     snapshot.set_catalogue(Some(Catalogue::default()));
-    // The host itself adds no pair either; that the group would hang on it is for QuorumSpread.
+    // The other member's own host adds no pair either. Avoiding that host is QuorumSpread's job.
     let scored = score(&plugin(), member("y-1", "y"), &snapshot);
     let expected = Scored::Scores { raw: vec![0, 0, 1], normalized: vec![100, 100, 0] };
     assert_eq!(scored, expected);
@@ -35,7 +35,7 @@ fn a_host_that_shares_a_group_already_is_better_than_a_new_one() {
 #[test]
 fn a_host_with_as_many_peers_as_it_may_have_gets_no_more() {
     let nodes = ["a", "b", "c", "d", "e", "f", "g"].map(node);
-    // Host a shares with four others.
+    // Host a shares databases with four other hosts.
     let pairs = ["b", "c", "d", "e"].into_iter().enumerate().flat_map(|(number, other)| {
         let set = format!("s{number}");
         [member(&format!("{set}-0"), &set).on("a"), member(&format!("{set}-1"), &set).on(other)]
@@ -81,6 +81,7 @@ fn the_width_of_the_arguments_holds_where_no_policy_says_another() {
             other => panic!("{other:?}"),
         }
     };
-    // Host a shares with b already, and would share with c, too.
+    // Host `a` already shares a database with `b`. With the pod on `c`, it would have a second
+    // peer.
     assert_eq!((raw(1), raw(2)), (vec![0, 0, 3], vec![0, 0, 1]));
 }

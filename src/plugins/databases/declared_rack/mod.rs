@@ -31,7 +31,8 @@ pub struct DeclaredRack {
     memo: TopologyMemo,
 }
 
-/// Prefers the domains where the rack is already, and hosts with few of its members.
+/// Prefers the domains that already have members of the pod's declared rack, and within them the
+/// hosts that have none.
 struct RackScore<'a> {
     rack: Vec<DomainSums>,
     hosts: Option<DomainSums>,
@@ -54,7 +55,7 @@ impl SetPlugin for DeclaredRack {
         nodes: &'a [NodeIndex],
     ) -> Prepared<Box<dyn Score + 'a>> {
         let memberships = view.memberships(pod);
-        // A pod has one such group at most.
+        // A pod is in at most one group that has declared racks.
         let Some(membership) = voting(&memberships, view, UnitKind::Racks).next() else {
             return Prepared::Skip;
         };
@@ -116,7 +117,8 @@ impl Score for RackScore<'_> {
         for (node, score) in self.nodes.iter().zip(scores) {
             let shared: i64 = self.rack.iter().map(|sums| i64::from(sums.at(*node) > 0)).sum();
             let beside = self.hosts.as_ref().map_or(0, |hosts| hosts.at(*node));
-            // A domain that has the rack counts twice as much as a host without a member.
+            // Being in a domain with the pod's rack is worth twice as much as having a host without
+            // another member of that rack.
             *score = 4 * shared - 2 * beside.min(1);
         }
     }

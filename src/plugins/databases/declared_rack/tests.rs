@@ -60,7 +60,7 @@ fn racks_get_zones_of_their_own_and_their_members_share_them() {
     let snapshot = ring(placed());
     assert_eq!(refused(&plugin, &snapshot, member("r1-1", "r1")), ["b0", "b1", "c0", "c1"]);
     assert_eq!(refused(&plugin, &snapshot, member("r2-1", "r2")), ["a0", "a1", "c0", "c1"]);
-    // It is not for QuorumSpread to keep members of one rack apart.
+    // QuorumSpread does not keep members of the same rack apart.
     assert!(refused(&QuorumSpread::default(), &snapshot, member("r1-1", "r1")).is_empty());
 }
 

@@ -1,4 +1,5 @@
-//! Finds the domains that one group closes to a pod, level by level.
+//! Finds the failure domains that a pod must avoid because of the other members of one group. Such
+//! domains are called *closed*.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -11,7 +12,7 @@ use crate::snapshot::{Domain, Group, NodeIndex, NodeSet, PodInfo, SizeSource, Vi
 /// The domains of one level that may not take the pod, for one cause.
 pub(super) struct ClosedDomains {
     pub position: Position,
-    /// Whether the pod stays pending if there is no other node.
+    /// Whether the limit is mandatory: the pod stays pending rather than use one of these nodes.
     pub is_required: bool,
     pub nodes: NodeSet,
     /// The label of the level.
@@ -27,10 +28,11 @@ pub(super) struct ClosedDomains {
 pub(super) enum Cause {
     /// The domains have reached the limit.
     Full,
-    /// The domains have as many members as the group can lose. They may get more, because the level
-    /// has too few domains, but only after the others: a new one may come for the last member.
+    /// The domains already have as many members as the group can lose. They may get more, because
+    /// the level has too few domains. But the other domains are filled first, because a new domain
+    /// may appear in time for the last member.
     Crowded,
-    /// The domains have reached the limit of the group after a scale-down to this size.
+    /// The domains would have too many members once the group is scaled down to this size.
     FullAfterShrinking(u32),
     /// The domains are kept for racks that have no member yet.
     Reserved,
@@ -38,15 +40,15 @@ pub(super) enum Cause {
     Unlabelled,
 }
 
-/// The position of a level among those of its group, from the widest on. A declared domain comes
-/// before the first level whose domains are no wider.
+/// The sort key of a limit: the index of its level, where the widest level is 0. A domain that the
+/// administrator has declared sorts before the first level whose domains are no wider.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Position {
     pub level: usize,
     pub is_level: bool,
 }
 
-/// A group of the pod, and its members without the pod.
+/// A group that the pod belongs to, with all its members except the pod.
 pub(super) struct GroupOfPod {
     pub membership: Membership,
     pub units: Units,
@@ -105,8 +107,9 @@ impl GroupOfPod {
 
             let members = units.by_domain(level);
             let full = self.full_at(limit, &members);
-            // If all domains are full, the best is one whose failure stops the group already. So
-            // the domains that the pod would make fatal are closed once more, and opened last.
+            // If all domains are full, the best one is a domain whose failure already stops the
+            // group. So the domains that would become fatal only with this pod get a second entry,
+            // which is relaxed later than the first.
             let mut becoming_fatal = Vec::new();
             if limit == units.tolerance {
                 let fatal = self.full_at(limit + 1, &members);
@@ -128,7 +131,8 @@ impl GroupOfPod {
             ];
             closed.extend(all.into_iter().filter(|domains| !domains.nodes.is_empty()));
 
-            // With a single known domain or member, the labelled nodes are no safer than others.
+            // Avoid nodes without the level's label only if labelled nodes are safer. They are not
+            // if the level has a single known domain, or the group a single member.
             let is_safer = level.column.len() > 1 && !self.is_single;
             let mut unlabelled = view.nodes().present().clone();
             unlabelled.difference_with(level.column.holders());
@@ -139,7 +143,7 @@ impl GroupOfPod {
         closed
     }
 
-    /// The domains that would have more than `limit` members with the pod.
+    /// The domains that would have more than `limit` members if the pod were added.
     fn full_at(&self, limit: u32, members: &[(Domain, Unit)]) -> Vec<Domain> {
         members
             .chunk_by(|(first, _), (second, _)| first == second)
@@ -154,7 +158,9 @@ impl GroupOfPod {
         let count = level.count(usable);
         let quota = Quota::new(units.size, units.tolerance, count);
         let limit = match (&self.own_level, mode) {
-            // Once each copy has a domain, more members in one of them take no second copy.
+            // The database itself puts its copies in different domains of this level. Once there
+            // are enough domains for all copies, a domain with more members still holds only one
+            // copy.
             (Some((key, copies)), _) if *key == level.key => {
                 let used = units.by_domain(level).chunk_by(|a, b| a.0 == b.0).count();
                 let wanted = if mode == Mode::Required { *copies } else { count.min(*copies) };
@@ -167,7 +173,8 @@ impl GroupOfPod {
         self.membership.definition.max_members.map_or(limit, |max| limit.min(max))
     }
 
-    /// Declared domains can share hosts, so each one has its own entry.
+    /// Returns one entry for each full domain that the administrator has declared. The entries are
+    /// separate because declared domains can overlap.
     fn full_declared_domains(
         self: &Rc<Self>,
         domains: &FailureDomains,
@@ -192,7 +199,9 @@ impl GroupOfPod {
     }
 }
 
-/// The domains without a rack, if the racks that have no member yet need all of them.
+/// Returns the domains that have room and no member yet, if all of them are needed for the
+/// database's racks that have no member yet. Returns no domains if there are spare ones, or if the
+/// pod is the first member of its own rack.
 fn reserved_for_racks(
     units: &Units,
     level: &LevelDomains,
@@ -210,7 +219,7 @@ fn reserved_for_racks(
     if free.len() > racks as usize { Vec::new() } else { free.into_iter().collect() }
 }
 
-/// The first level whose domains have no more hosts than these.
+/// Returns the index of the first level whose largest domain has no more nodes than `hosts`.
 fn first_no_wider(levels: &[(&LevelDomains, Mode)], hosts: &NodeSet) -> usize {
     let widest = |level: &LevelDomains| {
         let sizes = level.column.domains().map(|domain| level.column.nodes(domain).len());

@@ -39,15 +39,16 @@ pub struct DomainLimits {
     /// Domains that would have too many members after a scale-down. They are avoided only if
     /// `levels` leave another node.
     after_shrinking: Vec<CrowdedAfterShrinking>,
-    /// Domains that are [crowded](Cause::Crowded), but within their limit. They are avoided last.
+    /// Domains that are [crowded](Cause::Crowded), but within their limit. They are avoided only if
+    /// all other limits leave another node.
     crowded: Vec<ClosedDomains>,
-    /// Nodes that lack the CSI driver of the pod's volumes. It would not start there.
+    /// Nodes that lack the CSI driver of the pod's volumes. The pod would not start there.
     without_driver: NodeSet,
 }
 
 /// A filter that computes the limits lazily. Before each binding, the filters run again on the
-/// chosen node alone. Only a `Required` limit can refuse a lone node, so otherwise that work is
-/// saved.
+/// chosen node alone. Only a `Required` limit can refuse the only node, so without such a limit
+/// that run computes nothing.
 struct LimitFilter<F> {
     limits: LazyCell<DomainLimits, F>,
     has_required_level: bool,
@@ -71,13 +72,14 @@ pub fn limit_domains<'a>(
     Prepared::filter(LimitFilter { limits, has_required_level })
 }
 
-/// The nodes that `Required` levels refuse to the pod.
+/// The nodes that are forbidden for the pod because they would break the limit of a `Required`
+/// level.
 pub fn refused_by_required_levels(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo) -> NodeSet {
     required_levels(pod, view, memo).flat_map(|level| level.nodes.to_vec()).collect()
 }
 
-/// The nodes that `Required` levels wider than a host refuse to the pod. A new node in the same
-/// zone or rack would be refused too.
+/// The nodes that are forbidden for the pod by a `Required` level wider than a host. A new node in
+/// the same zone or rack would be refused too.
 pub fn refused_above_hosts(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo) -> NodeSet {
     let wider = required_levels(pod, view, memo).filter(|level| level.level != HOST);
     wider.flat_map(|level| level.nodes.to_vec()).collect()
@@ -93,7 +95,8 @@ fn required_levels(
     levels.filter(|level| level.is_required)
 }
 
-/// Those of `nodes` that the limits allow, after optional limits were dropped until one remains.
+/// Returns the nodes in `nodes` that the limits allow. If they allow none, optional limits are
+/// dropped until a node remains.
 pub(super) fn safest_among(
     nodes: &NodeSet,
     pod: &PodInfo,
@@ -105,7 +108,8 @@ pub(super) fn safest_among(
     })
 }
 
-/// The groups of a pod in which it votes and that count members of this kind.
+/// Returns the memberships in which the pod is a voter, and whose group counts units of this
+/// `kind`: single voters or whole racks.
 pub fn voting<'a>(
     memberships: &'a [Membership],
     view: &'a View<'_>,
@@ -133,7 +137,8 @@ pub fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
                     || is_available(old) != is_available(new),
             )
         }
-        // In a burst, each of hundreds of new volumes would wake each of hundreds of members.
+        // Only an unclaimed volume or the pod's own volume wakes the pod. Otherwise, in a burst,
+        // each of hundreds of new volumes would wake each of hundreds of members.
         ClusterEvent::Storage(StorageEvent::Volume(change)) => {
             let own = || pod.volumes.iter().filter_map(|volume| volume.claim());
             Hint::queue_if(change.new.claim.as_ref().is_none_or(|claim| {
@@ -152,7 +157,8 @@ impl DomainLimits {
         Self::with(pod, view, memo, kind, &NodeSet::default())
     }
 
-    /// The limits of all groups of the pod, once the nodes in `away` are back.
+    /// Computes the limits of all groups of the pod, assuming that the unavailable nodes in `away`
+    /// are back.
     ///
     /// A pod can be in two groups whose limits each allow some node, but no common one. So all
     /// limits are relaxed as one list, from the widest level on, and within a level in the order of
@@ -207,7 +213,8 @@ impl DomainLimits {
         }
     }
 
-    /// Leaves out the levels with domains that are narrower than those of `key`.
+    /// Drops the limits of the levels that are narrower than the level `key`. For example, if `key`
+    /// is the zone label, the limits of racks and hosts are dropped.
     pub fn leave_out_narrower_than(&mut self, key: &str, domains: &FailureDomains) {
         let position = |key: &str| domains.levels.iter().position(|level| &*level.key == key);
         let widest = position(key);
@@ -216,7 +223,8 @@ impl DomainLimits {
         self.after_shrinking.retain(|level| stays(&level.level));
     }
 
-    /// Whether `node` keeps more limits than `other`, and all that `other` keeps.
+    /// Whether `node` is strictly safer than `other`: it satisfies every limit that `other`
+    /// satisfies, and at least one more.
     pub fn prefer(&self, node: NodeIndex, other: NodeIndex) -> bool {
         breaks_fewer(self.levels.iter().map(|level| &level.nodes), node, other)
     }
@@ -227,8 +235,8 @@ impl DomainLimits {
             && breaks_fewer(self.after_shrinking.iter().map(|level| &level.nodes), node, other)
     }
 
-    /// The limits to enforce among these nodes. Optional ones are dropped, the widest first, until
-    /// a node remains.
+    /// Returns the limits to enforce among `nodes`. Optional limits are dropped, the widest level
+    /// first, until a node remains.
     fn kept(&self, nodes: &NodeSet) -> Vec<&ClosedDomains> {
         let (unlabelled, mut kept): (Vec<_>, Vec<_>) = self
             .levels
@@ -285,7 +293,7 @@ impl<F: FnOnce() -> DomainLimits> Filter for LimitFilter<F> {
     }
 }
 
-/// Whether `node` is in fewer of these sets than `other`, and only in those that `other` is in too.
+/// Whether the `closed` sets that contain `node` are a strict subset of those that contain `other`.
 fn breaks_fewer<'a>(
     closed: impl Iterator<Item = &'a NodeSet> + Clone,
     node: NodeIndex,
@@ -315,10 +323,12 @@ fn let_return_to_volume(levels: &mut [ClosedDomains], pod: &PodInfo, view: &View
     }
 }
 
-/// Adds `unlabelled`, which refuses the nodes that lack a level's label, to the limits in `kept`.
-/// None if that would leave the pod no node, or force it onto the host of another member.
+/// Returns the limits in `kept` plus `unlabelled`, which refuses the nodes that lack a level's
+/// label. Returns None if that would leave the pod no node, or force it onto the host of another
+/// member.
 ///
-/// Only limits of the same level are given up for it, so a missing rack label never crowds a zone.
+/// To make room for `unlabelled`, only limits of the same level are dropped. So a missing rack
+/// label never puts too many members into a zone.
 fn avoiding<'a>(
     unlabelled: &'a ClosedDomains,
     kept: &[&'a ClosedDomains],
@@ -339,7 +349,7 @@ fn avoiding<'a>(
     (!shares_host(&limits) || shares_host(kept)).then(|| limits.clone())
 }
 
-/// Those of the nodes that none of the limits refuses.
+/// Returns the nodes in `nodes` that none of the limits refuses.
 fn open_nodes(limits: &[&ClosedDomains], nodes: &NodeSet) -> NodeSet {
     let mut open = nodes.clone();
     limits.iter().for_each(|limit| open.difference_with(&limit.nodes));

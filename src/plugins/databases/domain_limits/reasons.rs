@@ -11,7 +11,8 @@ use crate::plugins::node_needs::that_has;
 /// The most domains that a refusal names.
 const NAMED_MAX: usize = 5;
 
-/// What helps a pod whose groups have too many members in the domains that have room.
+/// Returns advice for a pod whose groups already have too many members in every domain that has
+/// room.
 pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> Vec<Proposal> {
     let mut limits = DomainLimits::of(blocked.pod, blocked.view, memo, kind);
     let kept = limits.kept(blocked.nodes);
@@ -60,7 +61,8 @@ pub(super) fn unsafe_after_shrinking(size: u32) -> String {
 }
 
 impl ClosedDomains {
-    /// The reason of the filter, which follows a number of nodes.
+    /// Returns the filter's reason for refusing these nodes. Messages print it after a node count,
+    /// as in "3 node(s) …".
     pub(super) fn reason(&self) -> String {
         let group = &self.group.membership.key;
         let units = &self.group.units;
@@ -111,7 +113,8 @@ impl ClosedDomains {
         )
     }
 
-    /// How to get a node that takes the pod. `has` is the clause with the labels that it selects.
+    /// Returns advice on how to get a node that accepts the pod. `has` is a clause with the labels
+    /// that the pod selects, such as ` that has pool=db`.
     fn missing_node(&self, has: &str) -> String {
         match (self.cause, &*self.level) {
             (Cause::Unlabelled, label) => format!("give the nodes the label {label}"),

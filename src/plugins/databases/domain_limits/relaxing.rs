@@ -5,7 +5,8 @@ use serde_json::json;
 use crate::groups::{LevelRule, Membership, Mode, Source};
 use crate::steps::Command;
 
-/// The policy that requires a level for the group, and the command that makes it preferred.
+/// Returns the name of the policy that makes `level` `Required` for the group, and the `kubectl`
+/// command that changes it to `Preferred`.
 pub(super) fn requiring_policy(membership: &Membership, level: &str) -> Option<(String, Command)> {
     let Membership { definition, key, .. } = membership;
     let is_required = |rule: &LevelRule| &*rule.key == level && rule.mode == Mode::Required;

@@ -1,6 +1,6 @@
-//! Keeps a database safe when it is scaled down. A StatefulSet removes its highest ordinals, and
-//! volumes hold the others where they are: five members in zones a, a, b, b and c become three in
-//! a, a and b.
+//! Places members so that a database is still safe after a scale-down. A StatefulSet removes its
+//! highest ordinals, and the remaining members stay with their volumes. For example, five members
+//! in zones a, a, b, b and c would become three in a, a and b, which is unsafe.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -12,8 +12,8 @@ use crate::placement::{FailureDomains, LevelDomains, Quota, UnitKind, levels_of}
 use crate::plugins::usable::eligible_once_ready;
 use crate::snapshot::{Group, NodeIndex, NodeSet, PodInfo, View};
 
-/// A group whose voters are the pods of one StatefulSet with claims. Positions count from its first
-/// ordinal.
+/// A group whose voters are the pods of one StatefulSet with claims. The *position* of a pod is its
+/// ordinal minus the StatefulSet's first ordinal.
 pub(super) struct ShrinkingSet<'a> {
     pod: &'a PodInfo,
     view: &'a View<'a>,
@@ -25,16 +25,17 @@ pub(super) struct ShrinkingSet<'a> {
     placed: Vec<(u32, NodeIndex)>,
 }
 
-/// The nodes of one level on which the pod would expose a smaller group.
+/// The nodes on which the pod would make its group unsafe at one level after a scale-down.
 pub(super) struct CrowdedAfterShrinking {
     pub level: Str,
     pub nodes: NodeSet,
-    /// The size of the smaller group.
+    /// The size of the group after the scale-down.
     pub size: u32,
-    /// How many members the smaller group can lose.
+    /// How many members the group can lose after the scale-down.
     tolerance: u32,
     position: Position,
-    /// If the level is `Required`, the other nodes, whether they are ready or not.
+    /// The eligible nodes that are not in `nodes`, whether they are ready or not. None unless the
+    /// level is `Required`.
     alternatives: Option<NodeSet>,
 }
 
@@ -63,8 +64,8 @@ impl<'a> ShrinkingSet<'a> {
         Some(Self { pod, view, group, others, size: size.min(MEMBERS_MAX), position, placed })
     }
 
-    /// The nodes to avoid, the widest level first. A `Required` level also counts the nodes that
-    /// are down, and the others only those that are `usable`.
+    /// Returns the nodes to avoid, the widest level first. To count the domains of a `Required`
+    /// level, nodes that are down are included. For other levels, only the `usable` nodes are.
     pub(super) fn crowded(
         &self,
         domains: &FailureDomains,
@@ -103,20 +104,24 @@ impl<'a> ShrinkingSet<'a> {
         self.group.rule(&self.others.membership.definition, size).tolerance(size)
     }
 
-    /// The smallest group that has the pod, and that so many domains can keep safe.
+    /// Returns the smallest size after a scale-down at which the group still includes the pod, and
+    /// can be spread safely over this number of `domains`.
     fn smallest_safe_size(&self, domains: u32) -> Option<u32> {
         (self.position.max(1) + 1..self.size).find(|size| {
             let tolerance = self.tolerance(*size);
-            // Four members of a quorum can lose no more than three, so nobody scales down to four.
+            // A quorum of four can lose one member, like a quorum of three. So nobody scales down
+            // to four, and such sizes are skipped.
             tolerance > self.tolerance(size - 1) && Quota::new(*size, tolerance, domains).feasible
         })
     }
 
-    /// The positions that should have a domain each: with three zones, 3 to 5, or 6 to 8. Then each
-    /// smaller group is even, in whatever order the pods come.
+    /// Returns the range of positions, including the pod's, that should all be in different
+    /// domains. With three zones, these ranges are 0 to 2, 3 to 5, and so on. The group is then
+    /// evenly spread after any scale-down, in whatever order its pods were scheduled.
     ///
-    /// A quorum needs this if its pods come out of order, because the limit of a smaller group
-    /// cannot count the absent ones. A database that keeps a copy in each domain always does.
+    /// A quorum needs this rule only if its pods are scheduled out of order, because the limit for
+    /// a smaller group cannot count pods that have no node yet. A database that keeps a copy in
+    /// each domain always needs it. Otherwise the result is None.
     fn round(&self, level: &LevelDomains, domains: u32) -> Option<Range<u32>> {
         let is_in_order = self.placed.len() == self.position as usize
             && self.placed.iter().all(|(position, _)| *position < self.position);
@@ -129,7 +134,8 @@ impl<'a> ShrinkingSet<'a> {
             .then(|| first..first.saturating_add(domains).min(self.size))
     }
 
-    /// The nodes of the domains that have `limit` of the members at these positions.
+    /// Returns the nodes of the domains that already have at least `limit` of the members whose
+    /// position is in `positions`.
     fn full_nodes(&self, level: &LevelDomains, positions: &Range<u32>, limit: u32) -> NodeSet {
         let staying = self.placed.iter().filter(|(position, _)| positions.contains(position));
         let mut taken: Vec<_> = staying.filter_map(|(_, node)| level.domain(*node)).collect();
@@ -143,8 +149,9 @@ impl<'a> ShrinkingSet<'a> {
 }
 
 impl CrowdedAfterShrinking {
-    /// The required limit, if the level is `Required`. None if the `closed` domains have all other
-    /// nodes: higher ordinals that started first have filled them, and the pod would wait for ever.
+    /// Converts this entry into a mandatory limit if its level is `Required`. Returns None if the
+    /// required limits in `closed` refuse all other nodes. That happens if higher ordinals were
+    /// placed first, and the pod would then wait forever.
     pub(super) fn required(
         &self,
         group: &Rc<GroupOfPod>,

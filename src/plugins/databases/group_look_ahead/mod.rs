@@ -47,7 +47,8 @@ pub struct GroupLookAhead {
 /// The other members of a group that still need a node.
 struct Unplaced {
     completion: Completion,
-    /// The nodes of each member that can use only some, and those that have room for it.
+    /// The node sets of the members that can use only some nodes. Such a member has one set for the
+    /// nodes that it may use, and one for those of them that have room for it.
     pinned: Vec<NodeSet>,
 }
 
@@ -68,7 +69,8 @@ struct Class {
 #[derive(PartialEq, Eq, Hash)]
 enum ClassOnLevel {
     Domain(Option<usize>),
-    /// Where each domain is a single node, only the number of members that it still takes matters.
+    /// On a level where each domain is a single node, nodes differ only in how many more members
+    /// they can take.
     Left(Option<u32>),
 }
 
@@ -98,7 +100,8 @@ impl SetPlugin for GroupLookAhead {
 }
 
 impl GroupLookAhead {
-    /// None if no unplaced member is pinned, or if they cannot all be placed anyway.
+    /// Describes the other members that still need a node. Returns None if none of them is
+    /// restricted to certain nodes, or if they cannot all be placed wherever the pod goes.
     fn unplaced(
         &self,
         pod: &PodInfo,
@@ -141,14 +144,16 @@ impl GroupLookAhead {
             rest.iter_mut().for_each(|nodes| nodes.intersect_with(&sample));
             Completion { levels: Vec::new(), rest }
         };
-        // If the nodes are too full, room may come later. The limits of the domains still hold.
+        // If the members do not fit into the free room, ignore room, because it may become free
+        // later. The limits of the domains still apply.
         let completion = relax_until_placeable(among(with_room), levels.clone())
             .or_else(|| relax_until_placeable(among(allowed), levels.split_off(1)));
         completion.map(|completion| Unplaced { completion, pinned })
     }
 }
 
-/// Whether a member cannot use all nodes, or has no room on some that have room for the pod.
+/// Whether the `other` member is restricted to certain nodes: it may not use all `eligible` nodes,
+/// or it does not fit on some node on which `pod` fits.
 fn is_pinned(other: &Sibling<'_>, pod: &PodInfo, eligible: &NodeSet, view: &View<'_>) -> bool {
     let own = &pod.template.requests;
     other.nodes.len() < eligible.len()
@@ -167,7 +172,8 @@ fn level_capacity(level: &LevelDomains, limit: u32, units: &Units, eligible: &No
     Room { domain: found.collect(), left }
 }
 
-/// Keeps the flow small: the members cannot use more nodes of a class than there are members.
+/// Returns up to `members` nodes of each class, because the members cannot use more than that. This
+/// keeps the flow network small that decides whether all members can be placed.
 fn sample_of_each_class(
     levels: &[(Room, Mode)],
     pinned: &[NodeSet],
@@ -231,7 +237,8 @@ impl Filter for Unplaced {
             !*known.entry(classes.of(*node)).or_insert_with(others_fit)
         };
         let dead_ends: NodeSet = nodes.iter().filter(is_dead_end).collect();
-        // The pod needs a node even if all are dead ends.
+        // If every node would leave another member without a place, refuse none: the pod needs a
+        // node.
         if dead_ends.len() < nodes.len() {
             refusals.refuse_set(&dead_ends, Status::unschedulable(REASON));
         }

@@ -1,5 +1,6 @@
 //! Looks ahead in a database whose requirements share some pods. In a Redis Cluster, the masters
-//! need different zones, and so does each pair: a replica can take the last zone of its master.
+//! need different zones, and each master needs another zone than its replica. Without looking
+//! ahead, a replica can take the only zone that is left for its master.
 
 use std::collections::BTreeMap;
 
@@ -10,17 +11,19 @@ use crate::placement::{LevelDomains, TopologyMemo, levels_of};
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, View};
 
-/// A level with more domains hardly has dead ends.
+/// Levels with more domains than this are not searched, because a pod hardly ever takes the last
+/// safe domain of another pod there.
 const DOMAINS_MAX: usize = 8;
-/// Larger databases are not searched.
+/// Databases with more pods than this are not searched.
 const PODS_MAX: usize = 64;
-/// A search that takes longer counts as successful.
+/// After this many steps, the search stops and assumes that the remaining pods can be placed.
 const STEPS_MAX: u32 = 2_000;
 
 /// For each level, the widest first, the nodes that would leave another pod no safe domain.
 pub(super) struct DeadEnds(Vec<NodeSet>);
 
-/// The pods of a database, by number, and what its requirements allow.
+/// The placement problem of one database: its pods, which are numbered, and the limits that its
+/// requirements set.
 #[derive(Clone, Default)]
 struct Puzzle {
     numbers: BTreeMap<String, usize>,
@@ -29,6 +32,7 @@ struct Puzzle {
     limits: Vec<(Vec<usize>, usize)>,
 }
 
+/// Finds the nodes on which the pod would leave another pod of its database no safe domain. Returns
 /// None unless the pod is in a requirement that has only some pods of its StatefulSet.
 pub(super) fn dead_ends(
     pod: &PodInfo,
@@ -80,8 +84,8 @@ impl Puzzle {
         puzzle
     }
 
-    /// Adds the hard spread constraints of the pod, which the other pods have too. They can force
-    /// the last replica into the zone of its master.
+    /// Returns a copy with the pod's hard spread constraints, which the other pods are assumed to
+    /// have too. These constraints can force the last replica into the zone of its master.
     fn with_constraints(&self, pod: &PodInfo, level: &LevelDomains, usable: &NodeSet) -> Self {
         let pods = self.nodes.len();
         let domains = level.count(usable).max(1) as usize;
@@ -92,7 +96,7 @@ impl Puzzle {
 
         let mut puzzle = self.clone();
         for constraint in hard {
-            // The fullest domain has `max_skew` more than each of the others.
+            // A domain is fullest when it has `max_skew` more pods than each other domain.
             let skew = constraint.max_skew.unsigned_abs() as usize;
             let fullest = (pods + skew * (domains - 1)) / domains;
             puzzle.limits.push(((0..pods).collect(), fullest));
@@ -129,14 +133,15 @@ impl Puzzle {
         Some(dead)
     }
 
-    /// Whether the domain of a pod has no more members of its requirements than they allow.
+    /// Whether the domain of `pod` is within the limit of every requirement that `pod` is in.
     fn fits(&self, pod: usize, places: &[Option<Domain>]) -> bool {
         self.limits.iter().filter(|(pods, _)| pods.contains(&pod)).all(|(pods, limit)| {
             pods.iter().filter(|other| places[**other] == places[pod]).count() <= *limit
         })
     }
 
-    /// Whether all pods without a domain can get one. Those in most requirements go first.
+    /// Whether all pods without a domain can get one. The pods that are in the most requirements
+    /// are tried first.
     fn completes(
         &self,
         places: &mut [Option<Domain>],
@@ -161,7 +166,7 @@ impl Puzzle {
 impl Filter for DeadEnds {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let mut left = nodes.clone();
-        // The pod needs a node even if all are dead ends.
+        // Skip a level on which all remaining nodes are dead ends, because the pod needs a node.
         for dead in &self.0 {
             let refused: NodeSet = dead.intersection(&left).collect();
             if !refused.is_empty() && !left.is_subset(dead) {

@@ -1,4 +1,4 @@
-//! The members of a group that still need a node, and what each asks for.
+//! Finds the members of a group that still need a node, with their requests and allowed nodes.
 
 use std::collections::BTreeSet;
 
@@ -12,12 +12,13 @@ use crate::snapshot::{Group, NodeSet, PodInfo, View};
 
 /// Another voter that still needs a node.
 pub struct Sibling<'a> {
-    /// The nodes that it could use, whether they have room or not.
+    /// The nodes that this voter could use, whether they have room or not.
     pub nodes: NodeSet,
     pub requests: &'a Resources,
 }
 
-/// The other unplaced voters. One without any node is left out, because the pod cannot help it.
+/// Returns the group's other voters that have no node yet. A voter that can use no node at all is
+/// left out, because no placement of `pod` can help it.
 ///
 /// `usable` are the nodes that the pod itself could use.
 pub fn siblings<'a>(
@@ -27,7 +28,7 @@ pub fn siblings<'a>(
     usable: &NodeSet,
     view: &View<'a>,
 ) -> Vec<Sibling<'a>> {
-    // A group of this size has members in every domain.
+    // A group this large has members in every domain anyway, so looking ahead gains nothing.
     if group.members.len() > groups::MEMBERS_MAX as usize {
         return Vec::new();
     }
@@ -47,7 +48,8 @@ pub fn siblings<'a>(
     let absent = groups.replicas_of(key).filter(|replica| !there.contains(&*replica.name));
     let absent = absent.map(|replica| {
         let needs = replica.needs();
-        // The pod shows what admission makes of its template.
+        // Admission webhooks may change a pod. If the absent member's template has the same rules
+        // as the pod's template, assume that the member will be changed like the pod.
         let nodes = match &needs.rules {
             rules if own.is_some_and(|own| own.rules == *rules) => usable.clone(),
             Some(rules) => allowed_nodes(rules, view),
@@ -67,7 +69,8 @@ fn deserves_room(other: &PodInfo, pod: &PodInfo) -> bool {
     other.uid != pod.uid && other.template.priority >= pod.template.priority && !other.terminating
 }
 
-/// Whether two pods may run on the same nodes. The members of a group usually may.
+/// Whether two pods have the same node selector, tolerations and node affinity, as the members of a
+/// group usually do.
 fn has_same_nodes(own: &PodSpec, other: &PodSpec) -> bool {
     let affinity =
         |spec: &PodSpec| spec.affinity.as_ref().and_then(|all| all.node_affinity.clone());

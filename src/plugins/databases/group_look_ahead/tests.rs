@@ -17,29 +17,29 @@ use crate::testing::{PodBuilder, node, pod, selector};
 
 const ZONE: &str = "topology.kubernetes.io/zone";
 
-/// Who makes the members of a group.
+/// What creates the pods of a group.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Maker {
     /// One StatefulSet.
     Set,
     /// One StatefulSet for each member.
     SetEach,
-    /// An operator that makes the pods itself: members are known once they are there.
+    /// An operator that creates the pods itself. A member is known only once its pod exists.
     Operator,
 }
 
-/// What is known of a member that is not placed.
+/// The state of a member that has no node yet.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Stage {
     /// There is no pod yet.
     ToCome,
     Waits,
-    /// It waits, and is less important than the others.
+    /// The pod is pending, and has a lower priority than the others.
     WaitsLast,
 }
 
-/// One small case: hosts by their zone, for how many more members each has room, and for each
-/// member its host, if it is placed, and the zone that it is pinned to, if it is to one.
+/// One small test case. For each host, `hosts` has its zone and `room` the number of members that
+/// still fit. For each member, `placed` has its host and `pins` the zone that it must use, if any.
 #[derive(Clone, Debug)]
 struct Case {
     maker: Maker,
@@ -52,7 +52,7 @@ struct Case {
     by_selector: bool,
 }
 
-/// What the solver has to keep.
+/// The limits that the solver must respect.
 #[derive(Clone, Copy)]
 struct Limits {
     /// Whether hosts take no more members than they have room for.
@@ -63,7 +63,7 @@ struct Limits {
 
 const LABELS: [(&str, &str); 1] = [("app", "db")];
 
-/// Every pod with the label of the database is of one group, and a majority has to be there.
+/// A policy that puts all pods with the database's label into one group, which needs a majority.
 fn policy() -> PlacementPolicy {
     let mut policy = PlacementPolicy::default();
     (policy.metadata.name, policy.metadata.namespace) = ("db".into(), "default".into());
@@ -115,7 +115,7 @@ impl Case {
         pod.requests(&[("cpu", "1")])
     }
 
-    /// The cluster in which a member is asked about.
+    /// Builds the cluster in which the filter runs for the member with the number `own`.
     fn snapshot(&self, own: usize) -> Snapshot {
         let hosts = self.hosts.iter().enumerate().map(|(host, zone)| {
             let name = format!("h{host}");
@@ -168,7 +168,7 @@ impl Case {
         snapshot
     }
 
-    /// The solver: whether the rest can be placed. It tries everything.
+    /// The reference solver: tries all placements, and returns whether the members in `rest` fit.
     fn can_be_placed(
         &self,
         places: &mut Vec<Option<usize>>,
@@ -199,15 +199,16 @@ impl Case {
         })
     }
 
-    /// The others that are to be placed. Who is less important asks for nothing, and who can go
-    /// nowhere cannot be helped.
+    /// Returns the other members that need a host. Members with a lower priority are left out, and
+    /// so are members that can use no host at all.
     fn rest(&self, own: usize) -> Vec<usize> {
         let can_go = |n: usize| self.pins[n].is_none_or(|zone| self.hosts.contains(&zone));
         let waits = |n: usize| self.placed[n].is_none() && self.stages[n] != Stage::WaitsLast;
         (0..self.placed.len()).filter(|n| *n != own && waits(*n) && can_go(*n)).collect()
     }
 
-    /// The hosts from which the rest cannot follow, while from others it can.
+    /// Returns the hosts that the filter should refuse to member `own`: those after which the other
+    /// members cannot all be placed, provided that some other host allows it.
     fn expected(&self, own: usize) -> Vec<String> {
         let size = self.placed.len();
         let tolerance = (size - 1) / 2;
@@ -216,7 +217,8 @@ impl Case {
         let hosts = limit(self.hosts.len());
         let none = usize::MAX;
         let rest = self.rest(own);
-        // What cannot be kept is given up, zones first, and at last that there be room now.
+        // Limits that cannot be met are dropped: first zones, then hosts, and last the need for
+        // room.
         let limits = |room, zone, host| Limits { room, zone, host };
         let mut kept = [true, false].into_iter().flat_map(|room| {
             [(zones, hosts), (none, hosts), (none, none)].map(|(z, h)| limits(room, z, h))
@@ -246,7 +248,7 @@ fn a_member_leaves_the_zone_to_a_sibling_whose_volume_is_there_whoever_makes_it(
         let case = Case::new(maker, &[0, 1, 2], &[None, Some(0), None]);
         assert_eq!(case.found(0), ["h0"], "{maker:?}");
         assert_eq!(case.found(2), ["h0"], "{maker:?}");
-        // The sibling itself goes where it must.
+        // No node is refused to the pinned sibling itself.
         assert!(case.found(1).is_empty(), "{maker:?}");
     }
 }
@@ -268,7 +270,7 @@ fn a_sibling_that_waits_is_left_room_by_those_who_are_no_more_important() {
     assert!(last.found(0).is_empty());
     let equals = Case { stages: vec![Stage::WaitsLast; 3], ..case.clone() };
     assert_eq!(equals.found(0), ["h0"]);
-    // Its own node selector pins it as well as a volume.
+    // A node selector pins the sibling just as a volume does.
     assert_eq!(Case { by_selector: true, ..case }.found(0), ["h0"]);
 }
 
@@ -327,7 +329,7 @@ fn thousands_of_small_cases_are_as_the_solver_says() {
         let pins = (0..size).map(|_| chance.random_bool(0.4).then(|| zone(&mut chance)));
         let pins: Vec<Option<usize>> = pins.collect();
         let stages = (0..size).map(|number| match chance.random_range(0..4) {
-            // The member that is asked about is as important as any.
+            // Member 0, for which the filter runs, never gets the lower priority.
             0 if number > 0 => Stage::WaitsLast,
             1 if maker != Maker::Operator => Stage::ToCome,
             _ => Stage::Waits,

@@ -32,9 +32,9 @@ pub struct PrimaryBalance {
     memo: TopologyMemo,
 }
 
-/// How crowded with primaries the domains of each node would be.
+/// Scores a node by the number of primaries in its failure domains.
 struct Crowding<'a> {
-    /// The primaries of each domain. The widest level comes first.
+    /// The number of primaries in each domain, for each level. The widest level comes first.
     levels: Vec<DomainSums>,
     nodes: &'a [NodeIndex],
 }

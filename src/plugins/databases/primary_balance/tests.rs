@@ -40,7 +40,7 @@ fn a_primary_goes_where_fewest_primaries_are() {
         member("x-0", "x").on("a"),
         member("y-0", "y").on("a"),
         member("z-0", "z").on("b"),
-        // No primaries.
+        // These two members are not primaries.
         member("x-1", "x").on("c"),
         member("y-1", "y").on("c"),
     ]);
@@ -69,7 +69,8 @@ fn of_several_stateful_sets_of_a_group_one_has_the_primary() {
     let arbiter = |name: &str| {
         pod(name).labels(&[("app", "db"), ("cluster", "x")]).owner("StatefulSet", "x-arbiter")
     };
-    // Before its own set has a member the arbiter is the only candidate.
+    // While the StatefulSet of the data members has no pod, the arbiter is the only candidate for
+    // primary.
     let snapshot = databases([arbiter("x-arbiter-0").on("a")]);
     assert_eq!(snapshot.groups().primaries().len(), 1);
     let mut snapshot = databases([arbiter("x-arbiter-0").on("a"), member("x-0", "x").on("b")]);
@@ -84,7 +85,7 @@ fn of_several_stateful_sets_of_a_group_one_has_the_primary() {
     assert!(matches!(score(&balance, member("w-0", "w"), &snapshot), Scored::Scores { .. }));
     snapshot.remove_pod(&member("x-0", "x").build().metadata.uid);
     assert_eq!(counted(&snapshot), ["a"]);
-    // The set is there, and its first member is still to come.
+    // Now the StatefulSet exists, but its first pod does not. The arbiter is no longer a candidate.
     let mut set = crate::api::StatefulSet::default();
     set.metadata.name = "x".into();
     set.metadata.namespace = "default".into();

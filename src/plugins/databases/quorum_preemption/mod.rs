@@ -1,4 +1,4 @@
-//! QuorumPreemption: preemption stops no database.
+//! QuorumPreemption: keeps preemption from evicting members whose loss would stop a database.
 
 #[cfg(test)]
 mod tests;
@@ -78,8 +78,11 @@ impl VictimPlugin for QuorumPreemption {
         protected
     }
 
-    /// A guessed database yields to one that has stopped. A tenant's policy alone does not keep
-    /// out the database of another tenant.
+    /// Like `protected`, for the case that the preempting pod is a database `member`. Two kinds of
+    /// pods lose their protection. If the member's own database has stopped, pods that are only
+    /// guessed to be a database lose it. And pods of other namespaces lose it if nothing but their
+    /// own namespace's policy says that they are a database, so that one tenant cannot block the
+    /// database of another.
     fn protected_from(
         &self,
         member: &PodInfo,
@@ -97,7 +100,8 @@ impl VictimPlugin for QuorumPreemption {
         self.protected(view, &pods, leaving)
     }
 
-    /// The primaries among the victims, and the victims that are not the first of their group.
+    /// Returns two costs of evicting `pods`: the number of primaries among them, and the number of
+    /// members beyond the first of each group.
     fn costs(&self, view: &View<'_>, pods: &[Arc<PodInfo>]) -> Vec<usize> {
         let mut primaries = 0;
         let mut members = 0;
@@ -122,8 +126,9 @@ impl VictimPlugin for QuorumPreemption {
         vec![local, tied, daemons]
     }
 
-    /// A database can lose a member once another one is back. A guessed one yields once the
-    /// database of the pending pod has stopped.
+    /// Retries the preempting pod when a victim may have lost its protection. A database can lose a
+    /// member once another member is back. And a guessed database loses its protection once the
+    /// pending pod's own database has stopped.
     fn hint(&self, event: &ClusterEvent<'_>) -> Hint {
         Hint::queue_if(match event {
             ClusterEvent::PodPlaced(_) | ClusterEvent::PolicyChanged => true,
@@ -152,7 +157,8 @@ fn has_engine(pod: &PodInfo) -> bool {
     pod.template.software.as_ref().is_some_and(|software| software.engine().is_some())
 }
 
-/// Whether only its controller suggests that a pod is a database: no preset, policy or image does.
+/// Whether the pod is only guessed to be a database from its controller, and no preset, policy or
+/// image confirms this.
 fn is_guessed(view: &View<'_>, pod: &PodInfo) -> bool {
     let is_guess = |group: &Membership| {
         group.definition.source == Source::Owner && group.definition.rule_is_guess

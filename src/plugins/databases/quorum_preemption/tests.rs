@@ -23,7 +23,7 @@ defaultPlacement: none
 verified: {by: source, release: v1}
 ";
 
-/// A member takes the whole node.
+/// A member that requests all CPUs of a node.
 fn member(name: &str, cluster: &str) -> PodBuilder {
     let labels = [("app", "db"), ("cluster", cluster)];
     pod(name).labels(&labels).owner("StatefulSet", cluster).requests(&[("cpu", "4")])
@@ -57,7 +57,7 @@ fn a_database_loses_no_more_members_than_it_can() {
     let [first, second, third] = ["x-0", "x-1", "x-2"].map(|name| member(name, "x"));
     let [first, second, third] = [first.on("a"), second.on("b"), third.on("c")];
     let all = databases([first.clone(), second.clone(), third.clone()]);
-    // The primary comes last.
+    // The node of the primary is the last candidate.
     assert_eq!(nodes(&answer(&all, &[])), ["b", "c", "a"]);
     let uid = first.clone().build().metadata.uid;
     assert_eq!(nodes(&answer(&all, &[&*uid])), ["a"], "only one can leave");

@@ -47,7 +47,7 @@ pub struct QuorumSpread {
 /// Another member of the pod's database.
 struct Other {
     node: NodeIndex,
-    /// It does not work, and is not just starting or restarting.
+    /// Whether the member is down, and not merely starting or restarting.
     has_failed: bool,
 }
 
@@ -129,7 +129,8 @@ fn other_members(pod: &PodInfo, memberships: &[Membership], view: &View<'_>) -> 
         for member in group.members.values().filter(|member| member.pod.uid != pod.uid) {
             let has_failed = match Health::of(view, &member.pod, member.node) {
                 Health::Down(DownReason::NodeNotReady | DownReason::NodeMissing) => true,
-                // Each member is unready at first, so only one that is much older has failed.
+                // Every new member is unready at first. So an unready member has failed only if it
+                // cannot start, or if it is much older than the pod.
                 Health::Down(DownReason::NotReady) => {
                     member.pod.start_failure.is_some()
                         || pod.created.saturating_sub(member.pod.created) >= START_SECONDS
@@ -142,9 +143,10 @@ fn other_members(pod: &PodInfo, memberships: &[Membership], view: &View<'_>) -> 
     others
 }
 
-/// The nodes that a replica of a Redis Cluster stays away from: those of the other shards, except
-/// that of the next shard's master. With masters in zones a, b and c, the replicas thus prefer b, c
-/// and a. If they only avoided each other, the last might be left with its own master's zone.
+/// Returns the nodes that a replica of a Redis Cluster should avoid: the nodes of the other shards,
+/// except the node of the next shard's master. With masters in zones a, b and c, their replicas
+/// thus prefer b, c and a. If the replicas only avoided each other, the last one might be left with
+/// its own master's zone.
 fn avoided_by_replica(pod: &PodInfo, shard: &Membership, view: &View<'_>) -> Vec<NodeIndex> {
     let Some(next) = shard.definition.terms.next_master else { return Vec::new() };
     let mut nodes = Vec::new();

@@ -1,4 +1,4 @@
-//! Tests of QuorumSpread: who may stand where, what is given up, and what it says.
+//! Tests of QuorumSpread: which nodes it refuses, which limits it relaxes, and its reasons.
 
 use super::*;
 use crate::framework::Refusals;
@@ -9,7 +9,7 @@ use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
 const ZONE: &str = "topology.kubernetes.io/zone";
 
-/// A database of which a preset knows that a majority has to be there.
+/// A preset for a database that needs a majority of its members.
 const PRESET: &str = "
 name: db
 title: Database
@@ -66,10 +66,12 @@ fn a_feed_is_given_up_before_the_levels_that_are_no_wider() {
         let refused: Vec<String> = filtered.refused.into_iter().map(|(node, _)| node).collect();
         assert_eq!(refused, expected, "{feed}");
     };
-    // The feed has three hosts, a zone at most two: the zones are kept.
+    // The power feed has three hosts and each zone at most two. The feed is the wider domain, so
+    // its limit is dropped and the zones' limit is kept.
     let hosts = [("a0", "a"), ("b0", "b"), ("b1", "b"), ("c0", "c"), ("c1", "c")];
     check("a0,c0,c1", &hosts, &["a0", "b0", "b1"]);
-    // The feed has two hosts, a zone up to three: the feed is kept, and of hosts each.
+    // The power feed has two hosts and a zone up to three. So the zones' limit is dropped, and the
+    // limits of the feed and of hosts are kept.
     let hosts = [("a0", "a"), ("b0", "b"), ("b1", "b"), ("b2", "b"), ("c0", "c")];
     check("a0,c0", &hosts, &["a0", "b0", "c0"]);
 }
@@ -90,13 +92,14 @@ fn a_zone_gets_no_more_members_than_may_be_gone() {
 fn where_zones_are_too_few_the_members_still_keep_to_hosts_of_their_own() {
     let nodes = [host("a0", "zone-a"), host("a1", "zone-a"), host("b0", "zone-b")];
     let snapshot = known(cluster(nodes, [member("pg-0").on("a0"), member("pg-1").on("b0")]));
-    // Two of three have to share a zone, but no host.
+    // Two of the three members have to share a zone, but they do not share a host.
     assert_eq!(refused(&snapshot, member("pg-2")).0, ["a0", "b0"]);
 }
 
 #[test]
 fn levels_are_given_up_from_the_widest_on_before_a_member_waits() {
-    // Of zone c only a node is left that other filters refuse: it is not asked about.
+    // Assume that other filters have refused the nodes of zone c, so that this filter is not
+    // offered them.
     let placed = [member("pg-0").on("a0"), member("pg-1").on("b0")];
     let snapshot = known(cluster(three_zones(), placed));
     let asked = |names: &[&str]| -> NodeSet {
@@ -132,7 +135,7 @@ fn pods_of_no_group_are_left_alone() {
     let snapshot = known(cluster(three_zones(), [member("pg-0").on("a0")]));
     let plugin = QuorumSpread::default();
     assert!(filter(&plugin, pod("web").labels(&[("app", "web")]), &snapshot).skipped);
-    // Without a catalogue nobody is a member.
+    // Without a catalogue of presets, no pod is recognized as a member.
     let without = cluster(three_zones(), [member("pg-0").on("a0"), member("pg-1").on("b0")]);
     assert!(filter(&plugin, member("pg-2"), &without).skipped);
 }
@@ -145,7 +148,7 @@ fn members_of_one_stateful_set_are_a_group_whose_rule_is_guessed() {
     assert_eq!(refused(&snapshot, own("web-2")).0, ["a0", "a1", "b0", "b1"]);
 }
 
-/// A database whose members count in their shard, and whose masters count among each other.
+/// A preset with two requirements: a majority of each shard, and a majority of all members.
 const SHARDS: &str = "
 name: shards
 title: Shards
@@ -177,7 +180,8 @@ fn where_two_groups_together_leave_no_node_their_widest_levels_are_given_up_in_t
         snapshot.set_catalogue(Some(Catalogue::new(&[preset]).unwrap()));
         snapshot
     };
-    // Shard 0 has a member in zones a and b. Of all five may be gone two, which zone c has.
+    // Shard 0 has members in zones a and b. The group of all five members can lose two, and zone c
+    // already has two.
     let snapshot = shards(vec![
         own("a", "0").on("a0"),
         own("b", "0").on("b0"),
@@ -185,11 +189,12 @@ fn where_two_groups_together_leave_no_node_their_widest_levels_are_given_up_in_t
         own("d", "2").on("c1"),
     ]);
     let (nodes, reasons) = refused(&snapshot, own("e", "0"));
-    // The zones of its shard are given up first, then nothing more is needed.
+    // The zone limit of the pod's shard is dropped first. That leaves a node, so the other limits
+    // stay.
     assert_eq!(nodes, ["a0", "b0", "c0", "c1"]);
     assert_eq!(reasons.len(), 2, "{reasons:?}");
     assert!(reasons.iter().any(|reason| reason.contains("zone-c, which already has 2 members")));
-    // One group by itself would have kept to zone c.
+    // With the shard's limits alone, the pod would have gone to zone c.
     let alone = shards(vec![own("a", "0").on("a0"), own("b", "0").on("b0")]);
     assert_eq!(refused(&alone, own("e", "0")).0, ["a0", "a1", "b0", "b1"]);
 }

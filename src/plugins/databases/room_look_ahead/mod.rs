@@ -46,9 +46,10 @@ impl SetPlugin for RoomLookAhead {
         pod: &'a PodInfo,
         view: &'a View<'a>,
     ) -> Prepared<ReadyFilter<'a>> {
-        // Others cannot have the room that was made or is held for this pod.
+        // Other pods cannot use room that was freed or is held for this pod, so skip the filter.
         let is_held = is_held_for(pod, &pod.nominated_node, view);
-        // Repair asks about a member that still has its node, and will hold the target.
+        // Automatic repair runs the filters for a member that still has its node. It will reserve
+        // room on the target node with a hold, so skip the filter in that case too.
         let will_be_held =
             !pod.nominated_node.is_empty() && view.snapshot().node_of(&pod.uid).is_some();
         if is_held || will_be_held {
@@ -76,7 +77,8 @@ impl Filter for LeaveRoom<'_> {
         if pending.is_empty() {
             return;
         }
-        // A required level will refuse some nodes later, so these are no alternative.
+        // A later filter will refuse the nodes that break a `Required` level, so these nodes are no
+        // alternative for the pod.
         let mut open = nodes.clone();
         open.difference_with(&refused_by_required_levels(self.pod, self.view, self.memo));
 
@@ -96,7 +98,8 @@ impl Filter for LeaveRoom<'_> {
 }
 
 impl LeaveRoom<'_> {
-    /// Those of the `open` nodes on which the pod would leave fewer pending pods a node.
+    /// Returns the nodes in `open` that the pod should avoid, because fewer pending pods would find
+    /// a node than if the pod went elsewhere.
     fn needed_by(&self, pending: &PendingPods<'_>, open: &NodeSet) -> NodeSet {
         let is_held = |node| is_held_for(self.pod, self.view.nodes().name(node), self.view);
         let plan = pending.plan(None);
@@ -104,7 +107,7 @@ impl LeaveRoom<'_> {
             pending.contested(&plan).filter(|node| open.contains(*node) && !is_held(*node));
         let contested: Vec<(NodeIndex, usize)> =
             contested.map(|node| (node, pending.plan(Some(node)).placed)).collect();
-        // On any other node the pod takes nobody's room.
+        // If some open node is not contested, the pod can go there without displacing any pod.
         let most = match contested.len() < open.len() {
             true => plan.placed,
             false => contested.iter().map(|(_, placed)| *placed).max().unwrap_or_default(),

@@ -17,11 +17,13 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 /// anyway, because each of the others takes room on only one.
 const WAITING_MAX: usize = 32;
 
-/// How many pending pods are searched for local volumes, which come first. After a zone outage,
-/// they would otherwise lose their only node to members that could go anywhere in the zone.
+/// How many pending pods are searched for pods with a local volume, which are considered first.
+/// After a zone outage, such pods would otherwise lose their only node to members that could go
+/// anywhere in the zone.
 const SEARCHED_MAX: usize = 256;
 
-/// Limits the pending pods times the nodes, so that large clusters stay fast.
+/// The upper bound for the number of pending pods multiplied by the number of nodes. It keeps the
+/// filter fast in large clusters.
 const WORK_MAX: usize = 100_000;
 
 /// Pending pods, those with the fewest nodes first.
@@ -31,7 +33,7 @@ pub struct PendingPods<'a> {
     others: Vec<PendingPod<'a>>,
 }
 
-/// Where the pending pods would go, one after the other.
+/// A trial placement of the pending pods, which are placed one after the other.
 pub struct Trial<'a> {
     hosts: BTreeMap<NodeIndex, Vec<&'a PendingPod<'a>>>,
     pub placed: usize,
@@ -40,21 +42,24 @@ pub struct Trial<'a> {
 struct PendingPod<'a> {
     pod: &'a PodInfo,
     demands: Vec<Demand<'a>>,
-    /// The nodes that it could go to now.
+    /// The nodes on which this pod fits now.
     nodes: Vec<NodeIndex>,
 }
 
 impl<'a> PendingPods<'a> {
-    /// The pending pods to which `pod` has to leave room. It fits on `nodes`.
+    /// Collects the pending pods to which `pod` has to leave room. `nodes` are the nodes on which
+    /// `pod` fits.
     pub fn of(pod: &'a PodInfo, nodes: &NodeSet, view: &'a View<'a>) -> Self {
         let count = (WORK_MAX / view.nodes().present().len().max(1)).min(WAITING_MAX);
 
-        // If the pod fits on many nodes, so do the others, unless a volume pins them.
+        // If the pod fits on many nodes, assume that the other pods do too, unless a volume
+        // restricts them.
         let has_choice = nodes.len() > WAITING_MAX;
         let waiting = first_waiting(pod, count, view).into_iter().filter(|other| {
             other.template.priority >= pod.template.priority
                 && !other.terminating
-                // A placeholder asks for room for a member, and must not compete with that member.
+                // A placeholder pod asks an autoscaler for a node on behalf of a member, and must
+                // not compete with that member.
                 && !other.labels.contains_key(PLACEHOLDER_LABEL)
                 && !other.is_hold()
                 && (!has_choice || has_volume(other, view))
@@ -79,8 +84,9 @@ impl<'a> PendingPods<'a> {
         });
     }
 
-    /// Leaves out the pods without a volume that wait for a safer place, or for which an autoscaler
-    /// can add a node. Such a member may never take the room, and both would wait in vain.
+    /// Leaves out the pods that can wait: those that wait for a safer place, or for which an
+    /// autoscaler can add a node. Pods with a volume or a higher priority stay. A member that waits
+    /// may never take the room that is left for it, and then both pods would wait in vain.
     pub fn leave_out_patient(&mut self, view: &View<'_>) {
         let snapshot = view.snapshot();
         let priority = self.own.pod.template.priority;
@@ -96,13 +102,14 @@ impl<'a> PendingPods<'a> {
         self.others.is_empty()
     }
 
-    /// The nodes where the pod does not fit beside those that the plan puts there.
+    /// Returns the nodes where the pod no longer fits once `plan` has put pending pods there.
     pub fn contested<'b>(&'b self, plan: &'b Trial<'b>) -> impl Iterator<Item = NodeIndex> + 'b {
         let hosts = plan.hosts.iter();
         hosts.filter(|(node, beside)| self.own.room(**node, beside) == 0).map(|(node, _)| *node)
     }
 
-    /// Puts the pod on `taken`, and then each pending pod on the node with the most room.
+    /// Simulates a placement: puts the pod on the node `taken`, if any, and then each pending pod
+    /// on the node with the most room.
     pub fn plan(&self, taken: Option<NodeIndex>) -> Trial<'_> {
         let mut hosts: BTreeMap<NodeIndex, Vec<&PendingPod<'_>>> = BTreeMap::new();
         if let Some(node) = taken {
@@ -123,7 +130,7 @@ impl<'a> PendingPods<'a> {
     }
 }
 
-/// Up to this many pending pods. If there are more, those with a local volume come first.
+/// Returns up to `count` pending pods. If there are more, pods with a local volume come first.
 fn first_waiting<'a>(pod: &'a PodInfo, count: usize, view: &'a View<'a>) -> Vec<&'a PodInfo> {
     let waiting = || view.waiting(pod).map(|other| &**other);
     let has_volumes = view.volumes().shown().has_pending_volumes();
@@ -155,7 +162,7 @@ impl<'a> PendingPod<'a> {
         candidate
     }
 
-    /// How many pods like this one a node has room for beside these others.
+    /// Returns how many pods like this one fit on `node` in addition to the pods in `beside`.
     fn room(&self, node: NodeIndex, beside: &[&PendingPod<'_>]) -> i64 {
         if beside.iter().any(|other| self.avoids(other) || other.avoids(self)) {
             return 0;

@@ -1,4 +1,4 @@
-//! Tests of RoomLookAhead: which pods are left room, and that a pod always has a node.
+//! Tests of RoomLookAhead: for which pods it leaves room, and that it never refuses all nodes.
 
 use super::*;
 use crate::plugins::fixture::{cluster, filter};
@@ -9,7 +9,7 @@ use crate::testing::{PodBuilder, node, pod};
 
 const HOST: &str = "kubernetes.io/hostname";
 
-/// Nodes `a`, `b` and so on, with room for so many CPUs each.
+/// A cluster with the nodes `a`, `b` and so on, whose allocatable CPUs are given by `cpus`.
 fn nodes(cpus: &[&str]) -> Snapshot {
     let names = ["a", "b", "c", "d"].iter().zip(cpus);
     cluster(names.map(|(name, cpu)| node(name).allocatable(&[("cpu", cpu)])), [])
@@ -19,7 +19,8 @@ fn asking(name: &str, cpu: &str) -> PodBuilder {
     pod(name).requests(&[("cpu", cpu)])
 }
 
-/// A pod waits. Its disk is on these nodes, if any are named.
+/// Adds a pending pod. Unless `disk_on` is empty, it gets a volume that only these nodes can
+/// access.
 fn wait(snapshot: &mut Snapshot, pod: PodBuilder, disk_on: &[&str]) {
     let mut pod = pod;
     if !disk_on.is_empty() {
@@ -64,7 +65,7 @@ fn a_pod_that_can_go_nowhere_else_takes_the_room() {
     let mut snapshot = nodes(&["2"]);
     wait(&mut snapshot, asking("db-0", "2"), &["a"]);
     assert!(refused(&snapshot, asking("web", "2")).is_empty());
-    // Both nodes are wanted, and one of the two waits in any case.
+    // Each node is needed by one pending pod, so one of them loses its node wherever `web` goes.
     let mut snapshot = nodes(&["2", "2"]);
     wait(&mut snapshot, asking("db-0", "2"), &["a"]);
     wait(&mut snapshot, asking("db-1", "2"), &["b"]);
@@ -76,7 +77,7 @@ fn the_large_node_is_left_to_the_large_pod() {
     let mut snapshot = nodes(&["4", "2", "2"]);
     wait(&mut snapshot, asking("large", "4"), &[]);
     assert_eq!(refused(&snapshot, asking("small", "1")), ["a"]);
-    // A pod that is less important asks for nothing.
+    // No room is left for a pending pod of lower priority.
     assert!(refused(&snapshot, asking("small", "1").priority(1)).is_empty());
 }
 

@@ -1,4 +1,4 @@
-//! The members to come. They are expected to be like those that the cluster has.
+//! Estimates the size of future members, assuming that they are like the existing ones.
 
 use std::collections::BTreeMap;
 
@@ -10,13 +10,14 @@ pub(super) struct Demand {
     /// The load of the usable nodes, as a number of average members. Stateless pods count too,
     /// because they also grow into the free room.
     pub load: f32,
-    /// The same as a share of their CPU or memory, whichever is higher.
+    /// The requested share of the usable nodes' CPU or memory, whichever is higher.
     pub requested_share: f32,
-    /// What the pod takes.
+    /// The resources that the pod needs.
     pub own: Amounts,
-    /// The average member.
+    /// The resources that the average member needs.
     pub typical: Amounts,
-    /// The largest member, and the largest claim on local storage.
+    /// The resources that the largest member needs, and those of the largest claim on local
+    /// storage.
     pub large: Vec<Amounts>,
 }
 
@@ -31,7 +32,8 @@ impl Demand {
             view.snapshot().groups().sizes_on(usable).collect();
         let both = [ResourceId::CPU, ResourceId::MEMORY];
         let [mut cpu, mut memory] = both.map(|id| sum(view.columns().requested(id), usable));
-        // A forecast moves pods only in its view. It has to count as the daemon will afterwards.
+        // A forecast moves pods only in its view, not in the snapshot. Apply these moves, so that
+        // the forecast gets the same numbers as the daemon will after the real moves.
         for (other, _, comes) in view.changes().filter(|(_, node, _)| usable.contains(*node)) {
             let sign = if comes { 1 } else { -1 };
             let requests = &other.template.usage.requested;
@@ -52,7 +54,7 @@ impl Demand {
         let typical: Amounts = std::array::from_fn(|resource| {
             sizes.iter().map(|(size, count)| size[resource] * count).sum::<f32>() / members
         });
-        // CPU and memory are compared as multiples of what the average member has.
+        // To compare CPU with memory, express both as multiples of the average member's request.
         let bulk = |cpu: f32, memory: f32| (cpu / typical[0]).max(memory / typical[1]);
         let sizes = sizes.into_iter().map(|(size, _)| size);
         let largest = sizes.max_by(|a, b| bulk(a[0], a[1]).total_cmp(&bulk(b[0], b[1])));
@@ -65,7 +67,8 @@ impl Demand {
     }
 }
 
-/// Mostly, nearly all nodes are usable, so the others are subtracted. Both sums wrap alike.
+/// Sums `column` over the usable nodes. Usually nearly all nodes are usable, so it is faster to
+/// subtract the others from the total. Wrapping arithmetic gives the same result either way.
 fn sum(column: &[i64], usable: &NodeSet) -> i64 {
     let all = column.iter().copied().fold(0, i64::wrapping_add);
     usable.absent(column.len()).map(|node| column[node.index()]).fold(all, i64::wrapping_sub)

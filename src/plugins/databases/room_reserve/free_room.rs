@@ -1,4 +1,4 @@
-//! What each node has left of the resources that members run out of.
+//! The free amounts on each node of the resources that members can run out of.
 
 use std::borrow::Cow;
 
@@ -6,7 +6,8 @@ use crate::plugins::databases::storage::{FreeDisks, new_volumes};
 use crate::snapshot::groups::MemberSize;
 use crate::snapshot::{NodeIndex, PodInfo, ResourceId, View};
 
-/// No node runs more pods, and sums of places cannot overflow.
+/// The upper bound for the number of members that fit on one node. No node runs more pods, and the
+/// bound keeps sums over nodes from overflowing.
 const PLACES_MAX: f32 = 100_000.0;
 
 /// An amount of CPU, memory, ephemeral storage, pod slots, attachments and local storage.
@@ -16,7 +17,7 @@ const LOCAL_STORAGE: usize = 5;
 
 /// The free amounts of all nodes, by resource and then by the index of the node.
 pub(super) struct FreeRoom<'a> {
-    /// Empty for a resource that does not run out.
+    /// One column for each resource. A column is empty if its resource is unlimited.
     columns: [Cow<'a, [f32]>; 6],
     /// Set if the pod takes static volumes. Local storage is then counted in disks, not in bytes.
     pub disks: Option<FreeDisks>,
@@ -26,7 +27,8 @@ pub(super) struct FreeRoom<'a> {
 }
 
 impl<'a> FreeRoom<'a> {
-    /// The pod's volumes tell which attachments and which storage count.
+    /// Collects the free room of all nodes. The pod's volumes determine which attachment limits and
+    /// which storage class are considered.
     pub(super) fn of(pod: &PodInfo, candidates: &[NodeIndex], view: &View<'a>) -> Self {
         let [cpu, memory, ephemeral, slots] = free_on_nodes(view);
         let attachments = attachments(pod, candidates, view).into();
@@ -51,14 +53,14 @@ impl<'a> FreeRoom<'a> {
         room
     }
 
-    /// What the pod takes.
+    /// Returns the amounts that the pod needs.
     pub(super) fn of_pod(&self, pod: &PodInfo) -> Amounts {
         let mut amounts = self.of_size(MemberSize::of(pod));
         amounts[LOCAL_STORAGE] = self.own_storage;
         amounts
     }
 
-    /// What another member takes.
+    /// Returns the amounts that another member of this size needs.
     pub(super) fn of_size(&self, size: MemberSize) -> Amounts {
         let MemberSize { milli_cpu, memory, ephemeral_storage, volumes } = size;
         let [cpu, memory, ephemeral] = [milli_cpu, memory, ephemeral_storage].map(|n| n as f32);
@@ -71,7 +73,8 @@ impl<'a> FreeRoom<'a> {
         Some(amounts)
     }
 
-    /// How many members of a size fit on a node once `taken` is gone, with fractions.
+    /// Returns how many members of this `size` fit on `node` after `taken` is subtracted from its
+    /// free room. The result can be a fraction.
     pub(super) fn places(&self, node: NodeIndex, size: &Amounts, taken: &Amounts) -> f32 {
         let mut places = PLACES_MAX;
         for ((column, needed), taken) in self.columns.iter().zip(size).zip(taken) {
@@ -82,9 +85,9 @@ impl<'a> FreeRoom<'a> {
         places.max(0.0)
     }
 
-    /// [`Self::places`] without fractions.
+    /// Like [`Self::places`], but rounded down to a whole number.
     pub(super) fn gaps(&self, node: NodeIndex, size: &Amounts, taken: &Amounts) -> f32 {
-        /// An exact fit must not get lost in the rounding of floats.
+        /// Added before rounding down, so that a float error does not turn an exact fit into none.
         const SLACK: f32 = 1e-4;
         (self.places(node, size, taken) + SLACK) as i32 as f32
     }
@@ -111,7 +114,8 @@ fn free_on_nodes<'a>(view: &View<'a>) -> [Cow<'a, [f32]>; 4] {
     free
 }
 
-/// How many more volumes each node takes. Empty if the drivers of the pod's volumes have no limit.
+/// Returns how many more volumes can be attached to each node. The result is empty if the drivers
+/// of the pod's volumes have no limit.
 fn attachments(pod: &PodInfo, candidates: &[NodeIndex], view: &View<'_>) -> Vec<f32> {
     let volumes = view.volume_ids(pod);
     let has_limit = |node: &NodeIndex| {

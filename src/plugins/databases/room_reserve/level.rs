@@ -1,17 +1,19 @@
-//! Adds up places by failure domain, and finds out how many more quorums these hold.
+//! Adds up how many more members fit into each failure domain (its *places*), and computes from
+//! that how many more quorums fit.
 
 use std::sync::Arc;
 
 use crate::placement::{FailureDomains, HOST};
 use crate::snapshot::{NodeIndex, NodeSet, TopologyColumn};
 
-/// The domains that the smallest majority needs to survive the loss of one.
+/// The number of domains that the smallest quorum needs to survive the loss of one domain.
 pub(super) const QUORUM: usize = 3;
 
-/// Places are added up as integers of this fraction, so that the order of nodes changes no sum.
+/// Places are added up as integers in units of 1/1024, so that a sum does not depend on the order
+/// of the nodes, as it would with floats.
 const UNITS_PER_PLACE: f32 = 1024.0;
 
-/// The domains of one level, as numbers.
+/// Assigns a number to each failure domain of one level.
 pub(super) struct Level<'a> {
     /// None if each node is its own domain.
     column: Option<Arc<TopologyColumn>>,
@@ -19,8 +21,10 @@ pub(super) struct Level<'a> {
 }
 
 impl<'a> Level<'a> {
-    /// The levels that limit how many databases are safe, the widest first. Pairs need each of two
-    /// zones. A majority cannot survive these, and needs three racks or hosts instead.
+    /// Returns the levels that limit how many more databases fit safely, the widest first. With
+    /// only two zones, both zones and a narrower level are returned: a database of two members
+    /// needs both zones, but a quorum cannot be safe in two zones, and needs three racks or hosts
+    /// instead.
     pub(super) fn limiting(domains: &FailureDomains, usable: &'a NodeSet) -> Vec<Self> {
         let mut levels = Vec::new();
         for level in domains.levels.iter().filter(|level| level.key != HOST) {
@@ -34,7 +38,8 @@ impl<'a> Level<'a> {
         levels
     }
 
-    /// The nodes without the label of the level share one more domain.
+    /// Returns the number of the node's domain. All nodes without the level's label share one extra
+    /// number.
     pub(super) fn domain(&self, node: NodeIndex) -> usize {
         match &self.column {
             Some(column) => column.domain(node).map_or(column.len(), |domain| domain.index()),
@@ -42,7 +47,8 @@ impl<'a> Level<'a> {
         }
     }
 
-    /// The places of each domain. None if they hold more than `plenty` quorums.
+    /// Returns how many more members fit into each domain. Returns None if room is not scarce, that
+    /// is, if more than `plenty` quorums fit.
     pub(super) fn sums_if_scarce(
         &self,
         plenty: f32,
@@ -56,7 +62,8 @@ impl<'a> Level<'a> {
             sums.resize(sums.len().max(domain + 1), 0);
             let before = sums[domain];
             sums[domain] += (places(node) * UNITS_PER_PLACE) as i64;
-            // In a large cluster, a part of the nodes often gives the answer.
+            // Stop as soon as three domains have plenty of room. In a large cluster, this often
+            // saves looking at most nodes.
             roomy_domains += usize::from(before <= enough && enough < sums[domain]);
             if roomy_domains == QUORUM {
                 return None;
@@ -67,13 +74,15 @@ impl<'a> Level<'a> {
     }
 }
 
-/// How many more databases fit if each needs a place in three domains, or in both if only two have
-/// room. Zones with 10, 10 and 2 places hold 2, and four zones with 3 places each hold 4.
+/// Returns how many more databases fit, given how many members fit into each domain. Each database
+/// needs three different domains, or two if only two have room. For example, zones with room for
+/// 10, 10 and 2 members hold 2 databases, and four zones with room for 3 each hold 4.
 pub(super) fn quorums_that_fit(places: &[f32]) -> f32 {
     let mut places: Vec<f32> = places.iter().copied().filter(|places| *places > 0.0).collect();
     places.sort_unstable_by(|first, second| second.total_cmp(first));
     let members = QUORUM.min(places.len());
-    // If each database has a member in each of the largest domains, the others limit the number.
+    // Assume that every database has one member in each of the `largest` biggest domains. Its other
+    // members must fit into the remaining domains, which limits the number of databases.
     let limit = |largest: usize| places[largest..].iter().sum::<f32>() / (members - largest) as f32;
     (0..members).map(limit).reduce(f32::min).unwrap_or(0.0)
 }

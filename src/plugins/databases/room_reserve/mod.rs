@@ -1,12 +1,12 @@
-//! RoomReserve: a member with a choice leaves scarce room to the members that have none.
+//! RoomReserve: a member that can choose among nodes leaves scarce room to members that cannot.
 //!
-//! An even load fills a small zone as fast as a large one. But each quorum needs the small zone,
-//! and a PostgreSQL pair does not. A score that always prefers the most room is no answer: it fills
-//! the large hosts first, and overrules kube-scheduler where nothing is at stake.
+//! Balancing the load fills a small zone as fast as a large one. But every quorum needs the small
+//! zone, and a PostgreSQL pair does not. Always preferring the most room would not work either: it
+//! fills the large hosts first, and overrules kube-scheduler's scores even when room is plentiful.
 //!
-//! So this is a short list of [rules](Scarcity). Each one drops some nodes, unless that would leave
-//! none, and all nodes that remain get the same score. Room is counted in *places*: how many more
-//! members of some size fit.
+//! So this plugin applies a short list of [rules](Scarcity). Each rule drops some nodes, unless
+//! that would leave none, and all nodes that remain get the same score. Room is counted in
+//! *places*: how many more members of some size fit.
 
 mod demand;
 mod free_room;
@@ -37,8 +37,9 @@ pub const REGISTRATION: Registration = Registration {
     build: |args| Ok(Instance::of_set(RoomReserve { memo: topology_memo::of_args(args)? })),
 };
 
-/// One amount counts as more than another from this factor on. In simulated fleets, 1.1 fits about
-/// as many databases but costs more of them their margin, and 1.5 fits fewer.
+/// The factor by which one amount must exceed another to be treated as larger. In simulated fleets,
+/// 1.1 fits about as many databases but leaves more of them without a safety margin, and 1.5 fits
+/// fewer.
 const CLEARLY_MORE: f32 = 1.25;
 /// A gap is room for one large member on a single node. The last gaps of a domain, up to this
 /// number, are kept free of smaller pods. With 2 to 5, simulated fleets fit about as many
@@ -67,7 +68,7 @@ enum Scarcity {
     StrandedRoom = 60,
 }
 
-/// The nodes to score, each with the rule that has dropped it.
+/// The nodes to score. For each node, `dropped` has the rule that has ruled it out, if any.
 struct Candidates<'a> {
     nodes: &'a [NodeIndex],
     dropped: Vec<Option<Scarcity>>,
@@ -104,8 +105,8 @@ impl SetPlugin for RoomReserve {
             candidates.avoid(Scarcity::FullHost, |node| room.free_share(node, view) < FULL_HOST);
         }
 
-        // Room is plentiful while databases that each need three domains could still add three
-        // times the present load. As long as it is, no domain is spared for later databases.
+        // Room is plentiful if new databases that each need three domains could still add three
+        // times the present load. While room is plentiful, no domain is saved for later databases.
         let plenty = demand.load + QUORUM as f32;
         let places = |node| room.places(node, &demand.typical, &Amounts::default());
         let mut is_scarce = false;
@@ -120,8 +121,9 @@ impl SetPlugin for RoomReserve {
         if let Some(disks) = &room.disks {
             candidates.avoid_more(Scarcity::LargeDisk, |node| disks.smallest[node.index()]);
         }
-        // A large member needs its room on one node. If a zone has one such node left, a small pod
-        // there costs the zone that member. With ten left, it hardly matters.
+        // A large member needs all its room on one node. If a zone has only one such node left, a
+        // small pod on that node keeps the large member out of the zone. With ten left, it hardly
+        // matters.
         for large in &demand.large {
             let gaps = |node| room.gaps(node, large, &Amounts::default());
             for level in &levels {

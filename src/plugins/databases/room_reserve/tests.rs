@@ -19,7 +19,8 @@ fn host(name: &str, cpus: &str) -> NodeBuilder {
     ])
 }
 
-/// `db-2` is the third member of the StatefulSet `db`, so that has at least three.
+/// A member of the StatefulSet that its name starts with. The name also implies a size: `db-2`
+/// means that `db` has at least three members.
 fn member(name: &str, cpus: &str) -> PodBuilder {
     let (set, _) = name.split_once('-').unwrap();
     pod(name).owner("StatefulSet", set).requests(&[("cpu", cpus)])
@@ -34,7 +35,7 @@ fn databases(
     snapshot
 }
 
-/// The nodes that no rule drops. Empty if the plugin has no say.
+/// Checks which nodes get the best score. `expected` is empty if the plugin skips the pod.
 #[track_caller]
 fn check(pod: PodBuilder, snapshot: &Snapshot, expected: &[&str]) {
     let scores = match score(&RoomReserve::default(), pod, snapshot) {
@@ -141,7 +142,7 @@ fn the_host_with_little_local_storage_is_left_alone() {
     }
     check(member("db-0", "1").claim("data"), &snapshot, &["a2"]);
 
-    // The same objects get new amounts, and then each other's nodes.
+    // Update the same CSIStorageCapacity objects: first with new amounts, then with swapped nodes.
     for (small, large) in [("a2", "a1"), ("a1", "a2")] {
         for (name, node, free) in [("a2", small, "100Gi"), ("a1", large, "500Gi")] {
             let published = capacity(name, "local", (HOST, node), Some(free));
