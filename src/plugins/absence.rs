@@ -1,4 +1,4 @@
-//! Nodes that take no pods for a while, and the advice to wait for them.
+//! Finds nodes that are temporarily unavailable, and advises the user to wait for them.
 
 use super::node_needs::that_has;
 use crate::framework::{Advice, Effort, Proposal, describe_node};
@@ -7,10 +7,11 @@ use crate::placement::ZONE;
 use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, PodInfo, View};
 use crate::steps::Step;
 
-/// Makes Kubernetes delete the pods of a node and detach their volumes, without its kubelet.
+/// The taint that makes Kubernetes delete a node's pods and detach their volumes without waiting
+/// for the kubelet.
 pub(crate) const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
 
-/// Why a node takes no pods now. What ends soonest comes first.
+/// Why a node accepts no pods now. The variants are ordered by how soon they usually end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Absence {
     Starting,
@@ -22,7 +23,7 @@ pub(crate) enum Absence {
 pub(crate) struct Outage {
     pub absence: Absence,
     pub node: Str,
-    /// The zone of the node, if all nodes there are down.
+    /// The zone of the node, set only if all nodes in that zone are down.
     pub zone: Option<Str>,
 }
 
@@ -41,7 +42,7 @@ impl Absence {
         }
     }
 
-    /// Completes "the node is …".
+    /// Returns the words that complete the sentence "the node is …".
     pub(crate) fn state(self) -> &'static str {
         match self {
             Self::Starting => "still starting",
@@ -52,7 +53,7 @@ impl Absence {
 }
 
 impl Outage {
-    /// None if all of these nodes are available.
+    /// Returns the outage among `nodes` that should end soonest, or None if all are available.
     pub(crate) fn of(view: &View<'_>, nodes: &NodeSet) -> Option<Self> {
         let table = view.nodes();
         let (absence, name, node) = nodes
@@ -95,7 +96,7 @@ impl Outage {
     }
 }
 
-/// The zone of a node, if none of its nodes is ready.
+/// Returns the zone of `node` if no node in that zone is ready.
 pub(crate) fn down_zone(view: &View<'_>, node: NodeIndex) -> Option<Str> {
     let zones = view.topology(&ZONE.into());
     let zone = zones.domain(node)?;

@@ -7,14 +7,14 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 /// One resource that a pod requests.
 #[derive(Debug)]
 pub struct Demand<'a> {
-    /// None for the pod slot.
+    /// The name of the resource. None means the pod slot, which is the node's limit on pods.
     pub resource: Option<&'a str>,
     pub request: i64,
     pub allocatable: Cow<'a, [i64]>,
     pub taken: Cow<'a, [i64]>,
 }
 
-/// One pod slot, and each requested resource.
+/// Returns a demand for one pod slot, followed by a demand for each requested resource.
 pub fn demands<'a>(
     requests: impl Iterator<Item = (&'a str, i64)>,
     view: &'a View<'a>,
@@ -38,7 +38,7 @@ pub fn demands<'a>(
 }
 
 impl Demand<'_> {
-    /// How much of the resource another pod takes.
+    /// Returns how much of this resource `pod` requests.
     pub(crate) fn of(&self, pod: &PodInfo) -> i64 {
         self.resource.map_or(1, |name| pod.template.usage.requested.get(name))
     }
@@ -48,7 +48,7 @@ impl Demand<'_> {
         self.allocatable.get(node.index()).copied().unwrap_or(0)
     }
 
-    /// What the node has left. This is negative if the node is overcommitted.
+    /// Returns how much of this resource is free on the node: negative if it is overcommitted.
     #[inline]
     pub fn left(&self, node: NodeIndex) -> i64 {
         let taken = self.taken.get(node.index()).copied().unwrap_or(0);

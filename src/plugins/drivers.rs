@@ -4,7 +4,7 @@
 use crate::snapshot::volumes::ClassInfo;
 use crate::snapshot::{NodeInfo, NodeSet, PodInfo, View};
 
-/// The drivers of a pod's claims.
+/// The CSI drivers that the claims of a pod need.
 pub(crate) struct Drivers<'a> {
     view: &'a View<'a>,
     /// The class of each claim, and whether the claim still needs a volume.
@@ -21,7 +21,7 @@ impl<'a> Drivers<'a> {
         Self { view, classes: classes.collect() }
     }
 
-    /// The nodes that lack a driver which other nodes have.
+    /// Returns the nodes that lack one of the pod's CSI drivers although other nodes have it.
     pub(crate) fn missing_on(&self) -> NodeSet {
         let mut missing = NodeSet::default();
         for (class, _) in &self.classes {
@@ -30,7 +30,8 @@ impl<'a> Drivers<'a> {
         missing
     }
 
-    /// Whether a node has the drivers, their labels and their published capacity.
+    /// Whether the pod's CSI drivers have registered on `node`. For claims that still need a
+    /// volume, the node must also have the drivers' labels and published capacity.
     pub(crate) fn are_ready_on(&self, node: &NodeInfo) -> bool {
         let index = self.view.nodes().find(&node.name);
         let volumes = self.view.volumes();

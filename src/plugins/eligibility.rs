@@ -1,5 +1,5 @@
-//! Whether a pod may run on a node at all: its node selector, its required node affinity and the
-//! taints of the node. What else runs there makes no difference.
+//! Checks whether a pod's node selector, required node affinity and tolerations allow a node. The
+//! other pods on the node make no difference here.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ impl<'a> RequiredNodeAffinity<'a> {
         Self { labels: &spec.node_selector, terms: terms.map(|terms| terms.compile()) }
     }
 
-    /// An error is a term that cannot be read, where no other term matches.
+    /// Whether the node matches. Returns an error if a term is invalid and no other term matches.
     pub fn matches(&self, node: &str, labels: &Labels) -> Result<bool, NodeSelectorError> {
         if !self.labels.iter().all(|(key, value)| labels.get(key) == Some(value)) {
             return Ok(false);
@@ -33,7 +33,7 @@ impl<'a> RequiredNodeAffinity<'a> {
         }
     }
 
-    /// Those of these nodes that match. Terms that cannot be read match none.
+    /// Returns the nodes in `among` that match. An invalid term matches no node.
     pub(crate) fn matching_nodes(&self, view: &View<'_>, among: &NodeSet) -> NodeSet {
         let mut nodes = match &self.terms {
             Some(terms) => view.nodes_matching(terms, among),
@@ -45,7 +45,7 @@ impl<'a> RequiredNodeAffinity<'a> {
         nodes
     }
 
-    /// Whether it lists the hosts of the pod, so that no new node would match.
+    /// Whether the selector or the affinity names specific hosts, so that no new node would match.
     pub(crate) fn names_hosts(&self) -> bool {
         self.labels.contains_key(HOST)
             || self.terms.as_ref().is_some_and(|terms| terms.name_hosts(HOST))
@@ -77,8 +77,8 @@ pub(crate) fn allowed_nodes(spec: &PodSpec, view: &View<'_>) -> NodeSet {
     nodes
 }
 
-/// The nodes that the node selector and the required node affinity of the pod do not match; none if
-/// it has neither.
+/// Returns the nodes that do not match the pod's node selector and required node affinity. Returns
+/// None if the pod has neither.
 pub fn nodes_without_affinity(pod: &PodInfo, view: &View<'_>) -> Option<NodeSet> {
     let required = RequiredNodeAffinity::of(&pod.spec);
     if required.matches_every_node() {
@@ -89,7 +89,7 @@ pub fn nodes_without_affinity(pod: &PodInfo, view: &View<'_>) -> Option<NodeSet>
     Some(unmatched)
 }
 
-/// The nodes with taints that keep the pod away, as sets that share no node.
+/// Returns the nodes with taints that the pod does not tolerate, as disjoint sets.
 pub fn nodes_with_untolerated_taints<'a>(
     pod: &PodInfo,
     view: &View<'a>,

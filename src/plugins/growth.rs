@@ -1,8 +1,9 @@
-//! Where an autoscaler could add a node for a pod.
+//! Finds the zones in which an autoscaler could add a node for a pod.
 //!
-//! A hard constraint lets the autoscaler search all its pools. A placeholder has to name the
-//! zones, but only Cluster API and Karpenter show their pools as objects. Of the others, Quorate
-//! knows only the status of Cluster Autoscaler, so it has to ask and read the answer.
+//! With a hard spread constraint, the autoscaler itself searches all its node pools. But Quorate
+//! asks for a node with a placeholder pod, which has to name the zones. Only Cluster API and
+//! Karpenter publish their pools as objects. For other pools, Quorate sees only the status of
+//! Cluster Autoscaler, so it has to request a node and see how the autoscaler responds.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,27 +16,29 @@ use crate::placement::ZONE;
 use crate::safety::consent::is_enabled;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-/// Stands for any zone that Quorate does not know. No label can have this value.
+/// A zone name that means "any zone that Quorate does not know". No label can have this value.
 pub(crate) const OTHER_ZONE: &str = "*";
-/// Most regions have this many zones. A database that needs more does not count as lacking one.
+/// Most cloud regions have three zones. If a database would need more than three to be safe,
+/// Quorate does not treat it as lacking a zone.
 pub(crate) const ZONES_WANTED: u32 = 3;
 
-/// The nodes that could be added for a pod.
+/// Answers questions about the nodes that an autoscaler could add for a pod.
 pub(crate) struct Growth<'a> {
     pod: &'a PodInfo,
     view: &'a View<'a>,
-    /// The labels of a node that would take the pod.
+    /// The labels of an example node that would accept the pod.
     model: Labels,
 }
 
 impl<'a> Growth<'a> {
-    /// `node` is one that takes the pod.
+    /// Assumes that new nodes have the labels of `node`, which must be a node that accepts the pod.
     pub(crate) fn like(node: NodeIndex, pod: &'a PodInfo, view: &'a View<'a>) -> Self {
         Self { pod, view, model: view.nodes().info(node).labels.clone() }
     }
 
-    /// For a pod that fits nowhere. If its pools have no node at all, a new one is assumed to be
-    /// like any other, with the labels that the pod asks for.
+    /// Creates a `Growth` for a pod that fits on no node. If no existing node is eligible for the
+    /// pod, new nodes are assumed to have the labels of an existing one, plus those that the pod
+    /// selects.
     pub(crate) fn of(pod: &'a PodInfo, view: &'a View<'a>) -> Self {
         if let Some(node) = eligible_once_ready(pod, view).iter().next() {
             return Self::like(node, pod, view);
@@ -54,10 +57,11 @@ impl<'a> Growth<'a> {
         Self { pod, view, model: labels.into() }
     }
 
-    /// The nodes whose twins would suit the pod, apart from their size.
+    /// Returns the existing nodes of which a new copy would suit the pod. Node sizes are ignored.
     pub(crate) fn templates(&self) -> NodeSet {
         let Self { pod, view, .. } = *self;
-        // One node decides for its zone, because there can be thousands.
+        // There can be thousands of nodes, so once one node of a zone suits, the others are assumed
+        // to suit too.
         let mut zones = BTreeSet::new();
         let nodes = eligible_once_ready(pod, view);
         let suits = |node: &NodeIndex| {
@@ -73,7 +77,7 @@ impl<'a> Growth<'a> {
         expected_zones_like(self.pod, self.view, &self.model)
     }
 
-    /// Whether an autoscaler may add any node for the pod.
+    /// Whether an autoscaler may add a node for the pod, in any zone.
     pub(crate) fn may_add_host(&self) -> bool {
         self.stored_wait()
             .map_or_else(|| !self.zones_that_may_grow().is_empty(), |wait| wait.new_host)
@@ -90,7 +94,8 @@ impl<'a> Growth<'a> {
         zones
     }
 
-    /// Those of `nodes` that are in such zones.
+    /// Returns the nodes in `nodes` that are in a zone where an autoscaler may add a node for the
+    /// pod.
     pub(crate) fn in_growing_zones(&self, nodes: &NodeSet) -> NodeSet {
         let zones = if nodes.is_empty() { BTreeSet::new() } else { self.zones_that_may_grow() };
         nodes.iter().filter(|node| zones.contains(&zone_of(*node, self.view))).collect()
@@ -101,13 +106,15 @@ impl<'a> Growth<'a> {
         self.has_pool(zone, |scaling| scaling.may_grow || scaling.is_growing)
     }
 
-    /// Whether Cluster Autoscaler has ordered a node that may suit the pod, for whichever pod.
+    /// Whether Cluster Autoscaler is already adding a node in `zone` that may suit the pod. It may
+    /// have ordered that node for another pod.
     pub(crate) fn is_ordered_in(&self, zone: &Str) -> bool {
         self.has_pool(zone, |scaling| scaling.is_growing)
     }
 
-    /// Whether a pool may be in a zone that no object names: a group of Cluster Autoscaler without
-    /// nodes, or a NodePool that leaves its zones to the cloud.
+    /// Whether an autoscaler may add a node in a zone that Quorate does not know. That is possible
+    /// if a node group of Cluster Autoscaler is empty, or if a Karpenter NodePool does not list its
+    /// zones.
     pub(crate) fn may_find_other_zone(&self) -> bool {
         if let Some(wait) = self.stored_wait() {
             return wait.other_zone;
@@ -117,7 +124,8 @@ impl<'a> Growth<'a> {
             && (self.has_pool(zone, |scaling| scaling.is_empty) || self.has_karpenter_in(zone))
     }
 
-    /// The wait of the pod, if it is all that is known of an autoscaler.
+    /// Returns the wait that is recorded on the pod, but only if the snapshot shows no autoscaler.
+    /// The record is then the only information about what an autoscaler can add.
     fn stored_wait(&self) -> Option<&WaitRecord> {
         self.pod
             .template

@@ -1,13 +1,14 @@
-//! Whether a pool can add a node that takes a pod.
+//! Checks whether an autoscaler's node pool can add a node that accepts a pod.
 
 use super::eligibility::has_untolerated_taint;
 use crate::api::node_pool::{NODES, NodePool, POOL_LABEL, has_label, is_zone_label};
 use crate::model::{CPU, Labels, MEMORY, NodeSelectorRequirement, Str, Taint};
 use crate::snapshot::{PodInfo, View};
 
-/// The labels that Kubernetes, Karpenter and cloud providers set have one of these in their domain.
+/// The labels that Kubernetes, Karpenter and cloud providers set have one of these words in the
+/// prefix of their key.
 const KNOWN_DOMAINS: [&str; 5] = ["kubernetes", "k8s", "karpenter", "amazonaws", "google"];
-/// These labels are set by administrators, although they have such a domain.
+/// Labels with these prefixes are set by administrators, even if they match `KNOWN_DOMAINS`.
 const CUSTOM_DOMAINS: [&str; 2] = ["node-role.", "node-restriction."];
 /// The most values that are tried for one label.
 const VALUES_MAX: usize = 256;
@@ -17,7 +18,8 @@ pub(super) struct NewNode<'a> {
     pub pool_name: &'a Str,
     pub pool: &'a NodePool,
     pub zone: &'a Str,
-    /// The labels of a node that takes the pod. They count for what the pool does not say.
+    /// The labels of an existing node that accepts the pod. The new node is assumed to have these
+    /// labels, except where the pool specifies its own.
     pub model: &'a Labels,
 }
 
@@ -26,7 +28,8 @@ impl NewNode<'_> {
         self.is_zone_allowed() && self.takes_in_any_zone(pod, view)
     }
 
-    /// The same for a pool that may not name its zone.
+    /// Like `takes`, but assumes that a pool that names no zone is in this zone, unless the pool
+    /// belongs to Karpenter.
     pub(super) fn may_take(&self, pod: &PodInfo, view: &View<'_>) -> bool {
         let is_unnamed = !self.pool.is_of_karpenter && self.pool.zones.is_empty();
         (is_unnamed || self.is_zone_allowed()) && self.takes_in_any_zone(pod, view)
@@ -47,7 +50,8 @@ impl NewNode<'_> {
             && rules.all(|rule| holds(rule, Some(self.zone)))
     }
 
-    /// Each node has some CPU and memory, also for a pod that requests none.
+    /// Whether the pool's limits allow another node for the pod. Every node uses some CPU and
+    /// memory of the limits, even if the pod requests none.
     fn has_headroom_for(&self, pod: &PodInfo) -> bool {
         self.pool.headroom.iter().all(|(name, left)| {
             let request = pod.template.requests.get(name);
@@ -57,14 +61,16 @@ impl NewNode<'_> {
         })
     }
 
-    /// The node that has used up the limits may be the one for which the pod waits.
+    /// Whether the pool has launched a node that has not registered yet. That node may have used up
+    /// the pool's limits, and may be the one that the pod waits for.
     fn is_launching(&self, view: &View<'_>) -> bool {
         let names = std::slice::from_ref(self.pool_name);
         self.pool.launched > view.nodes_labelled(&POOL_LABEL.into(), names).len()
     }
 
-    /// Karpenter's providers have labels with the CPUs and the MiB of a machine. The system takes
-    /// some of both, so the machine has to be larger than the pod.
+    /// Whether the pool allows a machine that is larger than the pod's requests. Karpenter's
+    /// providers label machines with their CPUs and MiB of memory. An equal size is not enough,
+    /// because the system reserves some of both.
     fn is_large_enough_for(&self, pod: &PodInfo) -> bool {
         let requests = &pod.template.requests;
         self.pool.requirements.iter().all(|rule| {
@@ -98,7 +104,8 @@ impl NewNode<'_> {
         }
     }
 
-    /// Whether a label can have a value, or none, that both the pool and these rules allow.
+    /// Whether a new node can satisfy both the pool's rules and the `wanted` rules for the label
+    /// `key`, either with some value or by not having the label.
     fn offers(&self, key: &Str, wanted: &[&NodeSelectorRequirement]) -> bool {
         let own = self.pool.requirements.iter().filter(|rule| rule.key == *key);
         let rules = own.clone().chain(wanted.iter().copied());
@@ -111,7 +118,8 @@ impl NewNode<'_> {
             return allows(self.model.get(key).filter(|_| !self.pool.is_of_karpenter));
         }
 
-        // A rule changes its answer only at or next to a value that it names.
+        // The result of a rule changes only at or next to a value that the rule names, so it is
+        // enough to try these values.
         let mut named = rules.clone().flat_map(|rule| &rule.values).take(VALUES_MAX);
         let numbers = named.clone().filter_map(|value| value.parse::<i64>().ok());
         let mut beside = numbers.flat_map(|at| [at.saturating_sub(1), at.saturating_add(1)]);
@@ -129,7 +137,8 @@ fn is_well_known(key: &str) -> bool {
     })
 }
 
-/// Karpenter has the operators of node selectors, and also `Gte` and `Lte`.
+/// Whether a label value satisfies `rule`. Karpenter supports the operators of node selectors, and
+/// also `Gte` and `Lte`.
 fn holds(rule: &NodeSelectorRequirement, value: Option<&Str>) -> bool {
     let number = |text: &Str| text.parse::<i64>().ok();
     let order = || Some(number(value?)?.cmp(&number(rule.values.first()?)?));

@@ -1,24 +1,24 @@
-//! What a new node must have so that a pod may run on it, in words.
+//! Describes in words what a new node must have so that a pod may run on it.
 //!
-//! "Add a node in zone c" is useless to a database that selects a pool of nodes: the zone may have
-//! a node already, and one more of that kind does not help.
+//! The advice "add a node in zone c" is useless if the database selects a particular node pool. The
+//! zone may already have a node of another pool, and a second one like it would not help.
 
 use super::eligibility::{RequiredNodeAffinity, has_untolerated_taint};
 use crate::api::PodSpec;
 use crate::model::{NodeSelectorRequirement, NodeSelectorTerm, Taint, all_of};
 use crate::snapshot::{NodeSet, PodInfo, View};
 
-/// So many labels, values or terms are named. Few pods have more.
+/// The most labels, values or terms that a description lists. Few pods have more.
 const NAMED_MAX: usize = 6;
 
-/// A clause that follows "add a node", such as ` that has pool=db`. Empty if any node will do.
-/// The pod must be pending, because others keep no spec.
+/// Returns a clause that follows "add a node", such as ` that has pool=db`, or an empty string if
+/// any node will do. The pod must be pending, because only pending pods keep their spec.
 pub(crate) fn that_has(pod: &PodInfo) -> String {
     clause(selected_labels(&pod.spec))
 }
 
-/// The same for a node beside these. If they have the labels and refuse the pod for their taints,
-/// another one of their kind would do so too.
+/// Like `that_has`, but also adds "no taint …" for the lasting taints that keep the pod off those
+/// `nodes` that have the right labels. Otherwise the user might add another tainted node.
 pub(crate) fn that_has_unlike(pod: &PodInfo, view: &View<'_>, nodes: &NodeSet) -> String {
     let matching = RequiredNodeAffinity::of(&pod.spec).matching_nodes(view, nodes);
     let lasts = |taint: &&Taint| {
@@ -57,7 +57,7 @@ fn clause(needs: Vec<String>) -> String {
 fn conditions(term: &NodeSelectorTerm) -> impl Iterator<Item = String> {
     let all = term.match_expressions.iter().chain(&term.match_fields);
     all.map(|NodeSelectorRequirement { key, operator, values }| {
-        // A few of the allowed values are enough, but each forbidden one matters.
+        // Listing a few allowed values is enough, but every forbidden value must be listed.
         let allowed = || values[..values.len().min(NAMED_MAX)].join(", ");
         match (operator.as_str(), values.as_slice()) {
             ("In", [only]) => format!("{key}={only}"),

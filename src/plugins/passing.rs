@@ -1,6 +1,6 @@
-//! Refusals that look final, but may pass within minutes: a new taint, anti-affinity to a pod that
-//! is leaving, and a CSI driver that restarts. A member that took them as final would get its
-//! volume in an unsafe place, for good.
+//! Recognizes reasons for refusing a node that look permanent, but may end within minutes: a new
+//! taint, anti-affinity to a terminating pod, and a restarting CSI driver. If Quorate treated them
+//! as permanent, a member could get its volume in an unsafe place and stay there forever.
 
 use std::slice::from_ref;
 
@@ -11,11 +11,12 @@ use super::upstream::excluded_by_anti_affinity;
 use crate::model::{Taint, later};
 use crate::snapshot::{NODE_START_MAX, NodeIndex, NodeSet, Overlay, PodInfo, View};
 
-/// When the last of the taints was added that keep a pod off a node, and that are not known to
-/// pass. None if there is no such taint, or if one of them lasts.
+/// Returns when the node got the newest of the [`unknown_taints`] that keep the pod off it. Returns
+/// None if there is no such taint, or if one of them is permanent.
 ///
-/// A taint lasts if it was 15 minutes old when the pod was created, if its age is unknown, or if it
-/// is that of a control plane. The age counts from the pod, so that it cannot cut a wait short.
+/// A taint is considered permanent if it was 15 minutes old when the pod was created, if its age is
+/// unknown, or if it marks the control plane. The age is measured at the pod's creation, so that a
+/// taint does not become permanent while the pod waits.
 pub(crate) fn newly_tainted_at(
     pod: &PodInfo,
     node: NodeIndex,
@@ -26,7 +27,8 @@ pub(crate) fn newly_tainted_at(
     let created = pod.creation_time().map_or(snapshot.time, |time| time.min(snapshot.time));
     let if_new = |taint: &Taint| {
         let added = *snapshot.times_of(&info.name).taints.get(&taint.key)?;
-        // A simulation can play before the date of its dump.
+        // A simulation can run at a time before its cluster dump was taken, so a taint can appear
+        // to be from the future.
         let is_recent =
             created < later(added, NODE_START_MAX) && added < later(snapshot.time, NODE_START_MAX);
         (is_recent && !taint.is_of_control_plane()).then_some(added)
@@ -42,7 +44,8 @@ pub(super) fn newly_tainted_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     nodes.filter(|node| newly_tainted_at(pod, *node, view).is_some()).collect()
 }
 
-/// The nodes that required anti-affinity closes to a pod even after the terminating pods have left.
+/// Returns the nodes that required anti-affinity will still forbid for the pod after the
+/// terminating pods are gone.
 pub(super) fn excluded_by_staying_pods(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let excluded = excluded_by_anti_affinity(pod, view);
     let pods = excluded.iter().flat_map(|node| view.pods_on(node));
@@ -53,15 +56,15 @@ pub(super) fn excluded_by_staying_pods(pod: &PodInfo, view: &View<'_>) -> NodeSe
     excluded_by_anti_affinity(pod, &view.with(Overlay::without(leaving)))
 }
 
-/// Whether a CSI driver that a node lacks may be about to register. No object names the pod of a
-/// driver, but it belongs to a DaemonSet.
+/// Whether a missing CSI driver may soon register on the node: the node is new, or a DaemonSet pod
+/// is restarting on it. No object says which pod runs a driver, so any DaemonSet pod counts.
 pub(super) fn may_get_drivers(node: NodeIndex, view: &View<'_>) -> bool {
     let restarts = |pod: &PodInfo| pod.terminating || pod.starting || pod.unready;
     view.snapshot().is_new_node(view.nodes().name(node))
         || view.pods_on(node).any(|pod| pod.is_of("DaemonSet") && restarts(pod))
 }
 
-/// The taints that keep a pod off a node, and that are not known to pass.
+/// Returns the taints that keep the pod off a node, except those that are known to be temporary.
 pub(crate) fn unknown_taints<'a>(
     taints: &'a [Taint],
     pod: &'a PodInfo,

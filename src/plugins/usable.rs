@@ -1,4 +1,5 @@
-//! Where a pod could run if nodes were ready and had room, and which zones it may expect.
+//! Finds the nodes where a pod could run if they were ready and had room, and the zones that may
+//! get a node for the pod later.
 
 use std::collections::BTreeSet;
 
@@ -32,8 +33,8 @@ pub(crate) fn eligible_once_ready(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     nodes
 }
 
-/// The nodes that the pod could use if they were ready, uncordoned and empty. A new node may yet
-/// get its CSI driver, and the labels of that driver.
+/// Returns the nodes that the pod could use if they were ready, uncordoned and empty. A new node is
+/// included even if it lacks the pod's CSI driver or the driver's labels, which may still come.
 pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let mut nodes = eligible_once_ready(pod, view);
     nodes.difference_with(&excluded_by_anti_affinity(pod, view));
@@ -41,8 +42,8 @@ pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     suitable(&nodes, pod, view, is_new)
 }
 
-/// The nodes for which a pending pod may wait: the usable ones, and those that refuse it for a
-/// reason that [may pass](super::passing).
+/// Returns the nodes that a pending pod may wait for: the usable nodes, and the nodes that refuse
+/// the pod for a reason that [may be temporary](super::passing).
 pub(crate) fn soon_usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let mut nodes = newly_tainted_nodes(pod, view);
     nodes.difference_with(&nodes_without_affinity(pod, view).unwrap_or_default());
@@ -51,8 +52,8 @@ pub(crate) fn soon_usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     suitable(&nodes, pod, view, |node| may_get_drivers(node, view))
 }
 
-/// Those of the nodes that are large enough, reach the pod's storage, and that no extender has
-/// refused.
+/// Returns the nodes in `nodes` that are large enough for the pod, can access its storage, and were
+/// not refused by an extender.
 fn suitable(
     nodes: &NodeSet,
     pod: &PodInfo,
@@ -80,12 +81,13 @@ fn suitable(
     reaching_claims_of(pod, nodes.iter().filter(suits).collect(), view)
 }
 
-/// The zones that have no node for the pod, but may get one. `model` is a node that takes the pod.
+/// Returns the zones that have no node for the pod yet, but may get one. New nodes are assumed to
+/// be like `model`, a node that accepts the pod.
 pub(crate) fn expected_zones(pod: &PodInfo, view: &View<'_>, model: NodeIndex) -> Vec<Str> {
     expected_zones_like(pod, view, &view.nodes().info(model).labels)
 }
 
-/// The same for the labels of such a node.
+/// Like `expected_zones`, but takes the labels of the model node instead of its index.
 pub(super) fn expected_zones_like(pod: &PodInfo, view: &View<'_>, model: &Labels) -> Vec<Str> {
     let present = view.topology(&ZONE.into());
     let classes = classes_of_new_volumes(pod, view);
@@ -124,7 +126,8 @@ pub(super) fn expected_zones_like(pod: &PodInfo, view: &View<'_>, model: &Labels
                 && !has_untolerated_taint(&lasting.cloned().collect::<Vec<_>>(), &pod.spec)
         })
     };
-    // A StorageClass only says that a zone exists. Its nodes and pools show what it is for.
+    // A StorageClass only says that a zone exists. If the zone has nodes or pools, one of the pools
+    // must be able to add a node that accepts the pod.
     let may_get_node = |zone: &Str| {
         let mut nodes =
             pools.iter().map(|(pool_name, pool)| NewNode { pool_name, pool, zone, model });
@@ -140,7 +143,7 @@ pub(super) fn expected_zones_like(pod: &PodInfo, view: &View<'_>, model: &Labels
         .collect()
 }
 
-/// Whether the selectors and the volumes of a pod allow another node with these labels.
+/// Whether the pod's selectors and volumes would allow a new node with these labels.
 pub(super) fn would_suit(pod: &PodInfo, view: &View<'_>, labels: &Labels) -> bool {
     let affinity = RequiredNodeAffinity::of(&pod.spec);
     let volumes = view.volumes().shown();
@@ -151,7 +154,8 @@ pub(super) fn would_suit(pod: &PodInfo, view: &View<'_>, labels: &Labels) -> boo
         && bound.all(|volume| volume.is_reached_from(labels) && !volume.is_local())
 }
 
-/// The nodes that were deleted while the pod waited for them, if it could use their successors.
+/// Returns the nodes that were deleted while the pod waited for them. Returns no nodes if the pod
+/// selects hosts by name, because it could then not use their replacements.
 pub(crate) fn lost_hosts(pod: &PodInfo, view: &View<'_>) -> Vec<Str> {
     if RequiredNodeAffinity::of(&pod.spec).names_hosts() {
         return Vec::new();
@@ -160,8 +164,9 @@ pub(crate) fn lost_hosts(pod: &PodInfo, view: &View<'_>) -> Vec<Str> {
     awaited.filter(|name| view.snapshot().node(name).is_none()).cloned().collect()
 }
 
-/// Whether a pool adds a node for the pod in this zone. Karpenter does so for any pending pod. A
-/// MachineDeployment may have a fixed size, so it counts only while its zone has no node.
+/// Whether a node pool will add a node for the pod in this zone. Karpenter does so for any pending
+/// pod. A MachineDeployment may have a fixed size, so it is expected to add a node only while its
+/// zone has none.
 pub(crate) fn pool_adds_node(pod: &PodInfo, view: &View<'_>, model: NodeIndex, zone: &Str) -> bool {
     let zones = view.topology(&ZONE.into());
     let model = &view.nodes().info(model).labels;

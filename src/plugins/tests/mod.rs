@@ -1,4 +1,4 @@
-//! Tests of the table of plugins, and what the tests of all plugins share.
+//! Tests of the plugin registry, and helpers for the tests of all plugins.
 
 pub mod preempted;
 

@@ -1,4 +1,4 @@
-//! What tests of preemption share: a whole profile that is asked about a pod.
+//! A helper for tests of preemption, which runs a whole profile for one pod.
 
 use crate::config::{Base, Profile, SchedulerConfiguration, resolve};
 use crate::framework::{Framework, KnownEvictions, PostFiltered};
@@ -6,7 +6,7 @@ use crate::plugins::registry;
 use crate::snapshot::{PodInfo, Snapshot};
 use crate::testing::PodBuilder;
 
-/// What preemption answers for a pod that fits on no node.
+/// The result of preemption for a pod that fits on no node.
 #[derive(Debug, PartialEq)]
 pub struct Preempted {
     /// The nodes with the names of their victims, the best one first.
@@ -14,7 +14,8 @@ pub struct Preempted {
     pub message: String,
 }
 
-/// Asks a profile with this base. `leaving` are the uids of pods that are being evicted.
+/// Runs the filters and preemption of a profile with this `base` for `pod`. `leaving` has the uids
+/// of pods that are being evicted.
 pub fn preempt(base: Base, pod: PodBuilder, snapshot: &Snapshot, leaving: &[&str]) -> Preempted {
     let registry = registry();
     let profile = Profile { base: Some(base), ..Profile::default() };
