@@ -107,6 +107,7 @@ impl Scheduler {
                 self.fail(&binding.pod, &error, now);
             }
             Requeue::OnceChanged => {
+                self.enter(uid, Phase::Unschedulable { ask: None }, now);
                 self.waste.note_too_large(uid);
                 self.queue.refuse(uid, [UNSUPPORTED_FIELDS.into()].into_iter().collect(), now);
             }

@@ -298,6 +298,9 @@ fn a_pod_with_large_annotations_gets_no_explanation() {
         again.iter().for_each(|post| cluster.answer(post.id, refused(413)));
         cluster.wait(Duration::from_secs(60));
         assert_eq!(cluster.advance(), []);
+        // The pod does not wait for its turn, so no event may blame other pods.
+        let told = cluster.told();
+        assert!(told.iter().all(|event| event.starts_with("FailedScheduling")), "{told:?}");
         pod.metadata.resource_version = "9".into();
         pod.spec.priority = Some(1);
         cluster.see(&pod);
