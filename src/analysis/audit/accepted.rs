@@ -11,9 +11,9 @@ use crate::snapshot::Snapshot;
 /// The reasons for the databases whose findings are accepted.
 #[derive(Clone, Debug, Default)]
 pub struct Acceptances {
-    /// By the name of the database, with or without its part.
+    /// The reasons by the name of the database. A name can also include one part of the database.
     pub(super) named: BTreeMap<String, Str>,
-    /// By kind and name of an object with the annotation.
+    /// The reasons from `ACCEPT` annotations, by the kind and name of the annotated object.
     annotated: BTreeMap<(Str, PodKey), Str>,
 }
 
@@ -32,7 +32,7 @@ impl Acceptances {
         Self { named, annotated: annotated.collect() }
     }
 
-    /// Why the findings about a database are accepted; none if they are not.
+    /// Returns the reason why users have accepted the findings about this group, if they have.
     pub(super) fn reason(&self, snapshot: &Snapshot, group: &GroupStanding<'_>) -> Option<&Str> {
         let key = &group.key;
         let cluster = key.database();
@@ -44,7 +44,8 @@ impl Acceptances {
                 self.annotated
                     .get(&(kind.clone(), PodKey::new(key.namespace.clone(), name.clone())))
             };
-            // Older files name a StatefulSet that is now a part of a database with its siblings.
+            // Older files of accepted findings can name a single StatefulSet that Quorate now
+            // treats as one part of a larger database. Such names still apply.
             let of_set = |name: &Str| self.named.get(&format!("{}/{name}", key.namespace));
             let is_by_image = key.preset.is_empty();
 
@@ -57,7 +58,7 @@ impl Acceptances {
         })
     }
 
-    /// Takes the accepted findings out of the others.
+    /// Removes the accepted findings from `findings`, and returns them with their reasons.
     pub(super) fn take(
         &self,
         snapshot: &Snapshot,

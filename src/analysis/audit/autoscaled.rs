@@ -1,4 +1,5 @@
-//! What a database needs beside an autoscaler: required anti-affinity for hosts, and a budget.
+//! Checks that a database in an autoscaled cluster has required anti-affinity for hosts, and a
+//! PodDisruptionBudget.
 //!
 //! An anchor can only forbid the removal of a node. A constraint also tells the autoscaler which
 //! node to start first and which smaller machine will do, and it works while Quorate is down.
@@ -18,7 +19,8 @@ use crate::safety::members_are_up;
 use crate::snapshot::Member;
 use crate::steps::Step;
 
-/// The databases that lack the anti-affinity, and those that lack the budget.
+/// Returns two sets of databases: those without required anti-affinity, and those without a
+/// PodDisruptionBudget. Both are empty if the cluster has no autoscaler.
 pub(crate) fn unprepared_for_autoscaler(question: &AuditQuestion<'_>) -> [BTreeSet<String>; 2] {
     if !has_autoscaler(question) {
         return Default::default();
@@ -41,7 +43,8 @@ pub(crate) fn unprepared_for_autoscaler(question: &AuditQuestion<'_>) -> [BTreeS
     ]
 }
 
-/// The first change that a database lacks. Two groups can share one field of an operator.
+/// Returns a finding for the first group of `database` that lacks required anti-affinity in an
+/// autoscaled cluster. Only one is reported, because two groups can share a field of an operator.
 pub(super) fn finding<'a>(
     question: &AuditQuestion<'_>,
     remedies: &Remedies<'a>,
@@ -91,7 +94,8 @@ fn can_be_protected(group: &GroupStanding<'_>) -> bool {
     group.is_tolerant() && group.placed > 1 && !group.is_stateless_guess()
 }
 
-/// A member that may share its host with any other. A term for a wider level covers hosts too.
+/// Returns a member that has no required anti-affinity against any other member. The topology key
+/// is not checked, because a term for zones or racks also keeps pods on different hosts.
 fn without_rule<'g>(group: &'g GroupStanding<'_>) -> Option<&'g Member> {
     group.voters().into_iter().find(|member| {
         let mut terms = member.pod.template.terms.required_anti_affinity.iter();

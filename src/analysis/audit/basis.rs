@@ -1,4 +1,5 @@
-//! What the verdict on a group rests on, how to check it, and how to correct it.
+//! Collects the facts and assumptions behind the audit's verdict on a group, a command to check
+//! them, and a policy with which users can correct them.
 
 use std::collections::BTreeMap;
 
@@ -17,28 +18,29 @@ use crate::steps::{Command, url_segment};
 #[non_exhaustive]
 pub struct Basis {
     pub engine: Option<&'static str>,
-    /// How many of what the database needs: `2 of 3 members`.
+    /// How many members the database needs to serve, for example `2 of 3 members`.
     pub needs: String,
     pub facts: Vec<Fact>,
     /// The assumption that makes the rule a guess.
     pub guess: Option<String>,
     /// What the rule assumes about the copies of the data.
     pub assumed_copies: Option<String>,
-    /// Shows on the database whether the assumptions hold.
+    /// A command that users can run on the database to check the assumptions.
     pub check: Option<Command>,
     /// Whether `--ask` would replace assumptions with the answers of the database.
     pub can_ask: bool,
     /// Whether the running database has confirmed the requirement.
     pub is_answered: bool,
-    /// Whether each failover changes what stops the database, as in a Redis Cluster.
+    /// Whether the failures that stop the database depend on the members' current roles, which each
+    /// failover changes. This is true of a Redis Cluster.
     #[serde(skip)]
     pub needs_roles: bool,
-    /// The entry of `spec.requirements` that says the same.
+    /// An entry for `spec.requirements` of a PlacementPolicy that states this group's rule.
     pub requirement: Value,
     /// The labels that all members have, for the selector of a policy.
     #[serde(skip)]
     pub(crate) labels: BTreeMap<Str, Str>,
-    /// The other fields that the policy needs to say the same.
+    /// Other fields that a PlacementPolicy needs to describe this group, such as `dependsOn`.
     #[serde(skip)]
     pub(crate) settings: BTreeMap<&'static str, Value>,
 }
@@ -67,15 +69,16 @@ impl Basis {
     }
 }
 
-/// The engine of a group, also if an operator's preset has the rule.
+/// Returns the database engine that a group runs. If the group's definition names none, as with
+/// some presets of operators, the engine is taken from the members' images.
 pub(super) fn engine(group: &GroupStanding<'_>) -> Option<&'static Engine> {
     let by_image =
         || group.pods.voters().find_map(|one| one.pod.template.software.as_ref()?.engine());
     group.definition.terms.engine.and_then(Engine::named).or_else(by_image)
 }
 
-/// Whether nobody has asked a database that could answer. Plain replication of Redis shows only
-/// its master, which settles no assumption.
+/// Whether `--ask` has not been tried on this database, and could replace assumptions with facts.
+/// It cannot for a plain replicated Redis, whose answer only names the master.
 pub(crate) fn can_ask(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
     let groups = view.snapshot().groups();
     let pod = group.pods.voters().next().filter(|_| !group.definition.terms.is_answered);
@@ -84,7 +87,7 @@ pub(crate) fn can_ask(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
         && questions.any(|(question, _)| question.settles_assumptions())
 }
 
-/// What a guessed rule assumes.
+/// Returns the assumption behind the group's quorum rule, or None if the rule is not a guess.
 pub(crate) fn guess(group: &GroupStanding<'_>) -> Option<String> {
     let definition = &group.definition;
     let mut facts = definition.terms.facts.iter().filter(|fact| fact.origin != Origin::Read);
@@ -110,7 +113,8 @@ fn facts(group: &GroupStanding<'_>) -> Vec<Fact> {
         (SizeSource::StatefulSet, _) => Fact::read(size, "spec.replicas of its StatefulSets"),
         _ => Fact::assumed(format!("{size}, as its pods suggest")),
     }];
-    // The answer names the members of such a requirement.
+    // The database's own answer lists the members of this requirement, so the fact about where the
+    // size comes from does not apply.
     if definition.terms.is_answered && definition.terms.subset.is_some() {
         facts.clear();
     }
@@ -182,7 +186,7 @@ fn settings(group: &GroupStanding<'_>) -> BTreeMap<&'static str, Value> {
     }
     let own = group.dependencies.iter().filter(|one| one.key.namespace == group.key.namespace);
     let found = own.map(|one| format!("{}/{}", one.key.cluster, one.key.part));
-    // One that was not found stays unknown until the user corrects its name.
+    // Dependencies that were not found are listed too, so that the user can correct their names.
     let missing = group.gaps.iter().filter_map(|gap| match gap {
         Gap::Dependency(name) if name.is_empty() => Some("name-of-the-database".to_owned()),
         Gap::Dependency(name) => Some(name.to_string()),

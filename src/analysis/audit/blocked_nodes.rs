@@ -16,10 +16,12 @@ use crate::placement::{GroupStanding, State};
 use crate::safety::admission::Refusal;
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
 
-/// The number of placements in one audit, times the number of nodes. On the nodes that are left
-/// then, only what budgets refuse from the start is found.
+/// Limits the work of one audit: the number of simulated pod placements times the number of nodes.
+/// Once it is used up, the remaining nodes are only checked for evictions that budgets refuse from
+/// the start.
 const WORK_MAX: usize = 10_000_000;
-/// A drain counts as blocked if this many of its courses are.
+/// How many eviction orders are simulated for a node. Its drain is reported as blocked only if it
+/// is blocked in all of them.
 const COURSES_MAX: usize = 6;
 
 /// Pods that a drain cannot evict.
@@ -31,21 +33,22 @@ pub(super) struct Blocked<'a> {
 
 /// What keeps pods on their node.
 enum DrainObstacle<'a> {
-    /// The places of several budgets that select the same pods.
+    /// Several budgets select the same pods. The numbers are their indexes in the `BudgetIndex`.
     Overlap(Vec<usize>),
     Refusal(&'a AuditedBudget<'a>),
     /// The evicted pods stay Pending and use up the budget.
     Pending(&'a AuditedBudget<'a>, PendingCause),
-    /// The budget covers a primary, which stays one.
+    /// The budget protects a primary, and the operator does not switch over to another member.
     Switchover(NoSwitchover),
-    /// Longhorn keeps its budget, for this reason.
+    /// Longhorn keeps its budget because the node has the last copy of a volume. The text is the
+    /// reason for the report.
     LastCopy(String),
 }
 
 /// Why evicted pods stay Pending.
 enum PendingCause {
     Volumes,
-    /// The API server refuses the next pods.
+    /// The API server would refuse the pods that replace the evicted ones.
     NotAdmitted(Refusal),
     /// Topology spread constraints over these keys count the cordoned node.
     CordonIgnored(String),
@@ -54,7 +57,8 @@ enum PendingCause {
     Other,
 }
 
-/// All that blocks a drain, by node and budget. Also returns how many nodes the limit has skipped.
+/// Returns the pods that block the drain of each node, sorted by node and budget. Also returns how
+/// many nodes were not fully checked because of `WORK_MAX`.
 pub(super) fn blocked<'a>(
     drains: &Drains<'a>,
     namespace: Option<&str>,
@@ -65,7 +69,8 @@ pub(super) fn blocked<'a>(
     let mut nodes = view.nodes().present().to_vec();
     let mut placements_left = WORK_MAX / nodes.len().max(1_000);
     nodes.retain(|node| covered(*node).next().is_some());
-    // Volumes are the most likely reason why a pod finds no node. Few pods take little work.
+    // Check the nodes with volumes first, because volumes are the most likely reason why a pod
+    // finds no other node. Then prefer nodes with few pods, which are cheap to check.
     nodes.sort_by_cached_key(|node| {
         (!covered(*node).any(|pod| pod.has_claims()), covered(*node).count())
     });
@@ -83,7 +88,8 @@ pub(super) fn blocked<'a>(
     (found, skipped)
 }
 
-/// The pods whose budgets hold some back in each course of the drain.
+/// Simulates the drain of a node in several orders, and returns the pods of those budgets that
+/// block it in every order.
 fn always_held(drains: &Drains<'_>, node: NodeIndex, placements_left: &mut usize) -> Vec<Held> {
     let skips_scheduling = *placements_left == 0;
     let first = Variation { ignores_returns: true, skips_scheduling, ..Variation::default() };
@@ -92,7 +98,8 @@ fn always_held(drains: &Drains<'_>, node: NodeIndex, placements_left: &mut usize
         *placements_left = placements_left.saturating_sub(outcome.placements);
         let mut now = outcome.held;
         if let Some(before) = always.take() {
-            // The course in which the fewest pods stay shows those that cannot leave.
+            // For each budget, keep the result with the fewest blocked pods, because it shows best
+            // which pods can never leave.
             let lesser = before.into_iter().filter_map(|old| {
                 let new = now.swap_remove(now.iter().position(|new| new.budgets == old.budgets)?);
                 Some(if new.pods.len() < old.pods.len() { new } else { old })
@@ -107,7 +114,8 @@ fn always_held(drains: &Drains<'_>, node: NodeIndex, placements_left: &mut usize
 }
 
 impl<'a> Blocked<'a> {
-    /// None if the pods do not concern this namespace.
+    /// Describes why budgets keep these pods on their node. Returns None if `namespace` is set and
+    /// the obstacle does not concern that namespace.
     pub(super) fn new(drains: &Drains<'a>, held: Held, namespace: Option<&str>) -> Option<Self> {
         let budgets = drains.budgets;
         let budget = budgets.get(*held.budgets.first()?);
@@ -141,7 +149,7 @@ impl<'a> Blocked<'a> {
 }
 
 impl PendingCause {
-    /// Finds out why the `stuck` pods start nowhere else.
+    /// Finds out why the `stuck` pods cannot start on another node.
     fn of(drains: &Drains<'_>, held: &Held, stuck: &[Arc<PodInfo>]) -> Self {
         let view = drains.scheduling.view;
         if let Some(refusal) = &held.refusal {
@@ -174,7 +182,7 @@ impl PendingCause {
         }
     }
 
-    /// Completes "these pods cannot start on another node".
+    /// Returns the end of the sentence "these pods cannot start on another node, because …".
     fn clause(&self) -> String {
         match self {
             Self::Volumes => ", because of their volumes".to_owned(),
@@ -205,7 +213,8 @@ fn honor_taints(spec: &mut PodSpec) {
 }
 
 impl DrainObstacle<'_> {
-    /// The reason for these pods, or without names for several nodes.
+    /// Returns the text that explains this obstacle. `pods` has the names of the blocked pods, and
+    /// is None if the text is about several nodes.
     fn reason(&self, budgets: &BudgetIndex<'_>, pods: Option<&str>) -> String {
         match self {
             Self::Overlap(places) => budgets.overlap(places, pods),
@@ -261,7 +270,8 @@ impl DrainObstacle<'_> {
     }
 }
 
-/// Whether the manifests may have another number of these pods, or another budget for them.
+/// Whether a patch, a variable or another file may change the manifest of this pod's owner or
+/// budget. The real number of replicas or the real budget could then differ.
 fn is_overlaid(snapshot: &Snapshot, budgets: &BudgetIndex<'_>, pod: &PodInfo) -> bool {
     let covering = || budgets.of_pod(&pod.uid).iter().map(|place| budgets.get(*place).object);
     let mut here = snapshot.gaps.overlaid.iter().filter(|it| it[1] == pod.key.namespace);
@@ -272,7 +282,7 @@ fn is_overlaid(snapshot: &Snapshot, budgets: &BudgetIndex<'_>, pod: &PodInfo) ->
     })
 }
 
-/// One finding for all nodes that the same budgets block.
+/// Returns the findings about blocked drains. Nodes that the same budgets block share a finding.
 pub(super) fn findings(
     blocked: &[Blocked<'_>],
     budgets: &BudgetIndex<'_>,
@@ -286,7 +296,8 @@ pub(super) fn findings(
 
     let mut by_budget: BTreeMap<Option<&str>, Vec<&Blocked<'_>>> = BTreeMap::new();
     for blocked in blocked {
-        // Longhorn has a budget for each node. They share one finding.
+        // Longhorn has a separate budget for each node, but all of them are reported in one
+        // finding.
         let is_shared = matches!(blocked.obstacle, DrainObstacle::LastCopy(_));
         let budgets = (!is_shared).then_some(&*blocked.drain.blocked_by);
         by_budget.entry(budgets).or_default().push(blocked);
@@ -317,7 +328,7 @@ pub(super) fn findings(
             text += ", unless a patch, a variable or another file changes that";
         }
 
-        // Whether each database survives the loss of what the budget keeps on one node.
+        // Whether each database would still serve if all blocked pods of one node left at once.
         let is_safe = several.iter().all(|blocked| {
             let uids: BTreeSet<Str> = blocked.pods.iter().map(|pod| pod.uid.clone()).collect();
             uids.iter()

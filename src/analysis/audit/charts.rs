@@ -1,19 +1,19 @@
-//! StatefulSets that a Helm chart has created. Presets of charts have the values of the chart, but
-//! commands change the StatefulSet.
+//! Adapts advice to StatefulSets that a Helm chart has created. The preset for a chart names fields
+//! in the chart's values, but the printed commands have to change the StatefulSet.
 
 use super::objects::Target;
 use crate::api::ObjectMeta;
 use crate::groups::{Preset, PresetRemedy};
 use crate::model::{Labels, Str};
 
-/// The labels of objects that a program such as Helm manages.
+/// The label keys whose value names the program that manages an object, such as Helm.
 const MANAGED_BY: [&str; 2] = ["app.kubernetes.io/managed-by", "heritage"];
 const HELM: &str = "Helm";
 
-/// What to know about a change of an object that a chart has created.
+/// The warning that is appended to advice if the changed object comes from a Helm chart.
 const UNDONE: &str = " (also in the values of its Helm chart, or the next upgrade undoes it)";
 
-/// What a chart has to do with the object that a user changes.
+/// How a Helm chart affects the object that the advice tells a user to change.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Chart {
     /// Whether an upgrade of the chart undoes changes of the object.
@@ -23,7 +23,8 @@ pub(super) struct Chart {
 }
 
 impl Chart {
-    /// The labels are those of a member.
+    /// Finds out whether `target` comes from a Helm chart. `labels` are the labels of a member's
+    /// pod.
     pub(super) fn of(
         preset: Option<&Preset>,
         fields: &PresetRemedy,
@@ -40,12 +41,14 @@ impl Chart {
         self.has_values
     }
 
-    /// The field of the object for a field of the preset.
+    /// Returns the field to change in the object: `of_object` if the preset's `field` is a value of
+    /// a chart, and otherwise `field` itself.
     pub(super) fn field(self, field: &Str, of_object: &str) -> Str {
         if self.has_values { of_object.into() } else { field.clone() }
     }
 
-    /// What to know about a change of the object, or of what this field of the preset sets.
+    /// Returns the warning that a Helm upgrade undoes the change, or an empty string if no chart
+    /// owns the object. If `field` is a value of the chart, the warning names it.
     pub(super) fn note(self, field: Option<&str>) -> String {
         if !self.is_owner {
             return String::new();
@@ -60,8 +63,9 @@ impl Chart {
     }
 }
 
-/// What to know about a change of a PodDisruptionBudget. Charts name their objects after the
-/// release, which is the database.
+/// Returns the warning that a Helm upgrade undoes a change of this PodDisruptionBudget, or an empty
+/// string. A budget also counts as part of the database's chart if its name starts with the name of
+/// the release, because charts name their objects that way.
 pub(super) fn budget_note(budget: &ObjectMeta, database: Option<(&str, Chart)>) -> &'static str {
     let is_of_release =
         database.is_some_and(|(release, chart)| chart.is_owner && budget.name.starts_with(release));

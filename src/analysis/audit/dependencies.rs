@@ -1,4 +1,4 @@
-//! Findings about a database that another one can stop.
+//! Findings about a database that stops when another database, on which it depends, stops.
 
 use super::report::{Finding, FindingKind, Severity};
 use super::words;
@@ -26,7 +26,8 @@ fn finding(
         });
     }
 
-    // The narrowest level has the most to say.
+    // Report the narrowest level at which a failure stops the dependency: a host says more than its
+    // zone.
     let all = stops.possible().filter(|stop| stop.short.key == *name);
     let level = all.clone().max_by_key(|stop| stop.level != DECLARED)?.level;
     let there = all.filter(|stop| stop.level == level);

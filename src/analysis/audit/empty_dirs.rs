@@ -11,7 +11,8 @@ use crate::placement::GroupStanding;
 /// A finding if the members of a database keep their data only in `emptyDir` volumes.
 pub(super) fn finding(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> Option<Finding> {
     let definition = &group.definition;
-    // These may keep their data elsewhere, so that only the name of a volume tells.
+    // Vault and unknown software may keep their data elsewhere. For them, an `emptyDir` counts as
+    // data only if its name contains "data".
     let may_be_stateless = definition.is_unknown() || definition.terms.engine == Some("vault");
     let is_data = |volume: &Volume| {
         volume.empty_dir.is_some() && (!may_be_stateless || volume.name.contains("data"))

@@ -1,4 +1,4 @@
-//! How many members of a database evictions can take at once.
+//! Checks whether PodDisruptionBudgets let evictions take more members than a database can lose.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::steps::{Command, Step};
 /// Why evictions can take more members than a group can lose.
 pub(super) enum Weakness {
     NoBudget,
-    /// The budgets with these names let so many members go.
+    /// The budgets in `names` allow the eviction of `at_once` members at the same time.
     TooLoose {
         names: Vec<Str>,
         at_once: u32,
@@ -37,19 +37,20 @@ pub(super) fn weakness(
         match budgets.of_pod(&member.pod.uid) {
             [] => free += 1,
             [only] => *covered.entry(*only).or_default() += 1,
-            // The API server evicts no pod that has two.
+            // The API server refuses to evict a pod that several budgets select.
             _ => {}
         }
     }
     if covered.is_empty() && free == group.placed {
         let may_have_one = |pod: &Arc<PodInfo>| match budgets_of_operator(snapshot, pod) {
-            // A budget of the user can select a label that only the real pods have.
+            // A budget that selects no pod here may still cover the real pods, which can have more
+            // labels than Quorate derives from the manifests.
             Some(OperatorBudgets::None) => budgets.has_idle(&pod.key.namespace),
             derived => derived.is_some(),
         };
         return (!group.pods.pods().any(may_have_one)).then_some(Weakness::NoBudget);
     }
-    // Budgets know nothing of each other, so that what they allow adds up.
+    // Each budget is enforced separately, so the evictions that they allow add up.
     let allowed = covered.iter().map(|(place, voters)| {
         budgets.get(*place).allowed_if_healthy().map_or(0, |allowed| allowed.min(*voters))
     });
@@ -66,7 +67,7 @@ pub(super) fn add_findings(
     findings: &mut Findings<'_>,
 ) {
     let mut bare = Vec::new();
-    // No budget is right for a group that can lose nothing.
+    // Skip groups that can lose no member: any budget would either block drains or let them stop.
     for group in groups.iter().filter(|group| group.is_tolerant() && group.placed > 0) {
         match weakness(budgets, group, findings.remedies().snapshot) {
             Some(Weakness::NoBudget) => bare.push(group),
@@ -80,7 +81,7 @@ pub(super) fn add_findings(
         findings.add(without_budget(&bare));
     }
 
-    // `fix` asks about one database.
+    // `quorate fix` asks about one database, and also gets the step that creates its budget.
     let Some(focus) = &findings.focus else { return };
     let is_asked = |database: String| *focus == database || focus.starts_with(&(database + "/"));
     bare.retain(|group| is_asked(group.key.database()));
@@ -89,7 +90,8 @@ pub(super) fn add_findings(
     }
 }
 
-/// One budget for these groups of a database, because a pod with two budgets cannot be evicted.
+/// Returns a finding that proposes one budget for all these groups of a database. Separate budgets
+/// could overlap, and a pod with two budgets cannot be evicted.
 fn new_budget(
     budgets: &BudgetIndex<'_>,
     groups: &[&GroupStanding<'_>],

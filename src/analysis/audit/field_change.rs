@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 use crate::model::Str;
 
-/// What a step ends with if its field is a list: the rest of the path is in all entries.
+/// The suffix that marks a list in a field path. For example, `spec.nodeSets[].count` means the
+/// field `count` in every entry of `nodeSets`.
 const ENTRIES: &str = "[]";
 
 /// New values for fields of an object.
@@ -16,8 +17,8 @@ pub struct FieldChange {
     pub group: Str,
     pub kind: Str,
     pub name: Str,
-    /// The paths of the fields, such as `spec.affinity` or `spec.nodeSets[].count`. Null removes a
-    /// field.
+    /// The path of each field, such as `spec.affinity` or `spec.nodeSets[].count`, with its new
+    /// value. A null value removes the field.
     pub values: Vec<(Str, Value)>,
 }
 
@@ -31,7 +32,8 @@ pub struct Operation {
 }
 
 impl FieldChange {
-    /// The operations that make the change. A list keeps its entries and gets new ones.
+    /// Returns the JSON Patch operations that apply this change to `object`. New entries are
+    /// appended to an existing list instead of replacing it.
     pub fn patch(&self, object: &Value) -> Vec<Operation> {
         let mut object = object.clone();
         let mut operations = Vec::new();
@@ -49,7 +51,8 @@ impl Operation {
     }
 }
 
-/// Sets a field of an object, and notes the operations for it.
+/// Sets the field that `steps` lead to in `object`, and appends the equivalent JSON Patch
+/// operations to `operations`.
 fn set(
     object: &mut Value,
     path: &str,
@@ -92,7 +95,8 @@ fn set(
             operations.push(Operation::new("replace", path, Some(new)));
             *present = new.clone();
         }
-        // No entries are there to change, or no field to remove.
+        // The field is missing, so there is nothing to remove, and no list whose entries could
+        // change.
         None if new.is_null() || steps.iter().any(|step| step.ends_with(ENTRIES)) => {}
         None => {
             let nested = rest.iter().rev().fold(new.clone(), |inner, step| json!({*step: inner}));

@@ -1,4 +1,4 @@
-//! What is wrong, ranked by harm, each with what to do about it.
+//! Collects the findings of an audit, each with its remedy, and sorts them by severity.
 
 use std::collections::BTreeSet;
 
@@ -23,19 +23,21 @@ use crate::placement::{
 use crate::snapshot::{NodeSet, View};
 use crate::steps::{Command, Step};
 
-/// Primaries pile up on a host that has so many and twice its share.
+/// A host is reported for too many primaries if it has at least this many, and also at least twice
+/// its even share.
 const PRIMARIES_MIN: u32 = 3;
 
-/// Moves are tried for this many databases. Each try runs all filters on all nodes.
+/// The most databases for which one audit searches for moves. Each trial of a move runs all filters
+/// on all nodes.
 const SEPARATIONS_MAX: usize = 100;
 
 /// Collects findings.
 pub(super) struct Findings<'a> {
     remedies: Remedies<'a>,
     replay: Replay<'a>,
-    /// For how many databases moves were tried.
+    /// The number of databases that have needed a search for moves so far.
     separations: usize,
-    /// If set, they are tried for the groups whose names start with it.
+    /// If set, moves are searched only for the groups whose names start with this prefix.
     pub(super) focus: Option<String>,
     view: &'a View<'a>,
     domains: &'a FailureDomains,
@@ -75,7 +77,7 @@ impl<'a> Findings<'a> {
         self.found.push(finding);
     }
 
-    /// The worst first; of equal severity by what they are about.
+    /// Returns the findings, the most severe first. Ties are sorted by kind, and then by group.
     pub(super) fn ranked(mut self) -> Vec<Finding> {
         self.found.sort_by(|one, other| {
             let key = |finding: &Finding| (finding.severity, finding.kind);
@@ -109,7 +111,8 @@ impl<'a> Findings<'a> {
             self.found.extend(spot::finding(self.view, group));
             self.found.extend(empty_dirs::finding(group, &self.remedies));
             if group.is_tolerant() {
-                // The finding about the outage has the domains that are crowded only because of it.
+                // Keep only the domains that have too many members. A domain that is critical only
+                // because other members are down is covered by the finding about that outage.
                 let crowded: Vec<Stop<'_>> =
                     stops.own().filter(|stop| stop.surplus > 0).copied().collect();
                 self.add_levels(group, &crowded);
@@ -119,7 +122,8 @@ impl<'a> Findings<'a> {
         }
     }
 
-    /// Adds a finding about domains that stop a group. Its text completes "the database stops".
+    /// Adds a finding about domains whose failure stops a group. The finding's text gets the prefix
+    /// "the database stops" or "the database may stop".
     fn add_stops(&mut self, group: &GroupStanding<'_>, stops: &[Stop<'_>], mut finding: Finding) {
         finding.domains = stops.iter().map(|stop| stop.domain.clone()).collect();
         finding.takes_quorum = stops.iter().any(|stop| stop.is_certain);
@@ -130,18 +134,20 @@ impl<'a> Findings<'a> {
             finding.severity =
                 if group.is_stateless_guess() { Severity::Low } else { Severity::Medium };
         }
-        // Advice would rest on a rule that the database may not have.
+        // Drop an uncertain finding if the group's rule is not known, because its advice would rest
+        // on a rule that the database may not have.
         if finding.takes_quorum || group.pods.why_without_rule().is_none() {
             self.add(finding);
         }
     }
 
-    /// Policies that do not do what they say. With only one namespace, nothing is known about the
-    /// others.
+    /// Adds findings about policies that do not work as written. If `namespace` is set, policies
+    /// outside it are skipped, because their groups have not been examined.
     pub(super) fn add_policies(&mut self, groups: &[GroupStanding<'_>], namespace: Option<&str>) {
         let followed: BTreeSet<PodKey> = groups.iter().filter_map(policy_of).collect();
         let policies = self.view.snapshot().policies();
-        // An invalid policy of the cluster may have been meant for this namespace.
+        // An invalid ClusterPlacementPolicy is reported too, because it may have been meant for
+        // this namespace.
         let is_asked = |key: &PodKey| {
             namespace.is_none_or(|name| *key.namespace == *name)
                 || (key.namespace.is_empty() && policies.refusal(key).is_some())
@@ -171,7 +177,8 @@ impl<'a> Findings<'a> {
         }
     }
 
-    /// The text and the field for a requirement of a policy that no pod counts in.
+    /// Finds a requirement of the policy that matches no pod. Returns a message about it, and the
+    /// path of its field.
     fn empty_requirement(
         &self,
         policy: &PodKey,
@@ -207,7 +214,7 @@ impl<'a> Findings<'a> {
         });
     }
 
-    /// What is reported once for the cluster and not for each group.
+    /// Adds the findings about the whole cluster, such as missing node labels or a single zone.
     fn add_cluster(&mut self, topology: &Topology) {
         for level in &self.domains.levels {
             let word = words::level(&level.key);
@@ -248,7 +255,8 @@ impl<'a> Findings<'a> {
         self.add_all_at_once();
     }
 
-    /// Declared domains that every host needs.
+    /// Adds a finding for each declared domain, such as a power feed, whose failure takes all
+    /// hosts.
     fn add_all_at_once(&mut self) {
         let domains = self.domains.declared.iter().filter(|domain| self.kills_all(&domain.hosts));
         let found = domains.map(|domain| Finding {
@@ -293,12 +301,14 @@ impl<'a> Findings<'a> {
         self.add_stops(group, &stops, finding);
     }
 
-    /// The levels at which one domain stops the database: those where another placement would help
-    /// are one finding, those where none would another.
+    /// Adds findings about the levels at which the failure of one domain stops the database.
+    /// Failures that a better placement would avoid share one finding. The others get one for each
+    /// level.
     fn add_levels(&mut self, group: &GroupStanding<'_>, crowded: &[Stop<'_>]) {
         let domains = self.domains;
         let mut mendable = Vec::new();
-        // The narrowest level has the most to say.
+        // Start with the narrowest level, because a host that stops the database says more than its
+        // zone.
         for (place, standing) in group.levels.iter().enumerate().rev() {
             let stops = crowded.iter().filter(|stop| standing.key == stop.level).copied();
             let (avoidable, others): (Vec<_>, Vec<_>) = stops.partition(|stop| stop.is_avoidable);
@@ -379,7 +389,8 @@ impl<'a> Findings<'a> {
         }
         let remedy =
             Separation { remedies: &self.remedies, replay: &self.replay, group, level }.remedy();
-        // Where the members of a requirement are a guess, changing them may be all that it takes.
+        // If Quorate has only guessed which members the requirement counts, changing those members
+        // may be enough. So that advice comes before the moves.
         let terms = &group.definition.terms;
         let is_guess = terms.subset.is_some() && !terms.is_answered;
         let Some(advice) = terms.advice.filter(|_| is_guess) else { return remedy };
@@ -387,7 +398,8 @@ impl<'a> Findings<'a> {
         remedy.with_steps(steps)
     }
 
-    /// What keeps members together, if it is their volumes.
+    /// Returns a clause such as `; volumes keep db-0 and db-1 in zone a` if volumes tie too many
+    /// members to one of these domains. Otherwise, returns an empty string.
     fn held(&self, group: &GroupStanding<'_>, deadly: &[Deadly<'_>]) -> String {
         let voters = group.voters();
         let held = deadly.iter().find_map(|one| {
@@ -431,13 +443,14 @@ impl<'a> Findings<'a> {
 }
 
 impl Deadly<'_> {
-    /// `zone zone-a`
+    /// Returns the domain's level and name, for example `zone zone-a`.
     fn shown(&self) -> Str {
         words::stop(&self.stop)
     }
 }
 
-/// The control plane of a cluster does not work over the distance between regions.
+/// Returns the advice for a cluster that has only one domain of this level. It never suggests nodes
+/// in more regions, because a control plane does not work over that distance.
 fn one_domain_remedy(level: &str) -> String {
     match level {
         REGION => "keep backups or replicas in a cluster of another region".to_owned(),

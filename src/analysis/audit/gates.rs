@@ -51,7 +51,8 @@ impl Gate {
 }
 
 impl Finding {
-    /// Such a policy may have demanded more than all other findings are measured by.
+    /// Whether this finding reports a policy that Quorate ignores. Such a finding fails every gate,
+    /// because the policy may be stricter than the rules that the audit has checked.
     pub(super) fn is_of_ignored_policy(&self) -> bool {
         self.kind == FindingKind::Policy && self.severity == Severity::High
     }
@@ -61,8 +62,8 @@ fn is_fragile(finding: &Finding) -> bool {
     matches!(finding.kind, FindingKind::Untolerant | FindingKind::SinglePoint)
 }
 
-/// Gives each database that can lose no member a finding for [`Gate::Fragile`]. Without that gate,
-/// a database with a single member has none, because its owner knows that.
+/// Adds a finding for [`Gate::Fragile`] about each database that can lose no member. Without that
+/// gate, the audit does not report a database with a single member, because that risk is obvious.
 pub(crate) fn add_fragile(question: &AuditQuestion<'_>, map: &Map, report: &mut AuditReport) {
     let known = report.findings.iter().chain(report.accepted.iter().map(|one| &one.finding));
     let known: BTreeSet<&String> =

@@ -1,4 +1,4 @@
-//! Whether the rules of rendered pods guarantee a safe spread, or only allow it.
+//! Checks whether the scheduling rules in manifests guarantee a safe spread, or only allow it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,8 +14,8 @@ use crate::plugins::eligibility::eligible_nodes;
 use crate::safety::WITHOUT_SOURCE;
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
 
-/// Members that no rule tells apart, with what their manifest says. The pods of a StatefulSet are
-/// usually one class, so the work does not grow with the number of pairs of them.
+/// Members that all scheduling rules treat alike, with their pod spec. The pods of a StatefulSet
+/// are usually one class, so comparing classes is much cheaper than comparing all pairs of pods.
 struct MemberClass<'a> {
     /// The first of `members`.
     member: &'a Member,
@@ -24,7 +24,8 @@ struct MemberClass<'a> {
     eligible: NodeSet,
 }
 
-/// By level. Empty unless the group comes from manifests, and has all its members.
+/// Returns for each level how firmly the manifests ensure a safe spread of the group. The result is
+/// empty unless the group comes from manifests, and all its members are placed.
 pub(super) fn spread(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -38,7 +39,8 @@ pub(super) fn spread(
     let is_ours = classes.iter().all(|class| *class.spec.scheduler_name == *OURS);
     let is_enforced = is_ours && misplacement(view, group).is_none();
 
-    // What holds for a zone holds for each of its hosts.
+    // The widest level comes first, and its guarantee carries over: if no zone can get too many
+    // members, no host can.
     let mut is_guaranteed = false;
     let mut found = BTreeMap::new();
     for standing in group.spread_levels() {
@@ -88,7 +90,8 @@ fn classes<'a>(
     classes
 }
 
-/// The labels of other members that the rules of this one look at.
+/// Returns the label keys that this member's required anti-affinity and `matchLabelKeys` read from
+/// other pods.
 fn keys_in_rules<'a>(member: &'a Member, spec: &'a PodSpec) -> impl Iterator<Item = &'a Str> {
     let terms = member.pod.template.terms.required_anti_affinity.iter();
     let of_terms = terms.flat_map(|term| term.selector.requirements()).map(|rule| &rule.key);
@@ -96,7 +99,8 @@ fn keys_in_rules<'a>(member: &'a Member, spec: &'a PodSpec) -> impl Iterator<Ite
     of_terms.chain(constraints.flat_map(|constraint| &constraint.match_label_keys))
 }
 
-/// Why the new volumes of a group may not follow the nodes of its members, and what prevents that.
+/// Checks whether the group's new volumes may be created without regard to the nodes chosen for its
+/// members. If so, returns the cause and the remedy.
 fn misplacement(view: &View<'_>, group: &GroupStanding<'_>) -> Option<(String, &'static str)> {
     if let Some(gap) = group.gaps.iter().find(|gap| matches!(gap, Gap::Provisioner(_))) {
         return Some((gap.to_string(), LATE_BINDING));
@@ -108,7 +112,8 @@ fn misplacement(view: &View<'_>, group: &GroupStanding<'_>) -> Option<(String, &
     Some((cause, WITHOUT_SOURCE))
 }
 
-/// A finding if Quorate is to spread a group whose members have to follow their new volumes.
+/// Returns a finding if the group relies on Quorate to spread it, but its storage decides where new
+/// volumes go, so that Quorate cannot choose the members' nodes.
 pub(super) fn misplaced_volumes(
     view: &View<'_>,
     group: &GroupStanding<'_>,
@@ -127,7 +132,8 @@ pub(super) fn misplaced_volumes(
     })
 }
 
-/// A finding if the placement is safe only by luck. An unsafe one has its own.
+/// Returns a finding if the simulated placement is safe, but the manifests do not guarantee that.
+/// An unsafe placement is reported by another finding.
 pub(super) fn finding(
     remedies: &Remedies<'_>,
     group: &GroupStanding<'_>,
@@ -137,11 +143,12 @@ pub(super) fn finding(
         level.lost_by.is_empty()
             && spread.get(&level.key).is_some_and(|spread| *spread != Spread::Guaranteed)
     });
-    // Every cluster has hosts, but the zones of example nodes are made up.
+    // With example nodes, report the narrowest level: every real cluster has hosts, but it may have
+    // no zones.
     let mut lucky = lucky.filter(|_| !group.is_stateless_guess());
     let is_example = remedies.snapshot.gaps.has_example_nodes;
     let level = &if is_example { lucky.last() } else { lucky.next() }?.key;
-    // The finding about an unsafe zone starts with the same advice.
+    // Skip this finding if a level is unsafe already, because that finding gives the same advice.
     if is_example && group.spread_levels().any(|it| it.quota.feasible && !it.lost_by.is_empty()) {
         return None;
     }
@@ -164,7 +171,8 @@ pub(super) fn finding(
     })
 }
 
-/// How many members, or racks, the required rules let one domain have at most.
+/// Returns the most members (or racks of the database) that the required scheduling rules allow in
+/// one domain of this level.
 fn most_in_a_domain(
     view: &View<'_>,
     level: &LevelDomains,
@@ -173,7 +181,8 @@ fn most_in_a_domain(
 ) -> usize {
     let kind = group.units.kind;
     let members: Vec<&Member> = classes.iter().flat_map(|class| &class.members).copied().collect();
-    // A database that takes its racks from the nodes only needs its members in all of them.
+    // If the database derives its racks from this node label, each domain is one rack. It is then
+    // enough that the members are spread over as many domains as the database needs racks.
     let is_own_level = group.pods.apart_by(&group.definition) == Some(&level.key);
     let skewed = classes.iter().map(|class| most_by_skew(view, level, class, &members)).max();
     if is_own_level && kind == UnitKind::Racks {
@@ -186,7 +195,7 @@ fn most_in_a_domain(
         let mut terms = terms.iter().filter(|term| term.topology_key == level.key);
         terms.any(|term| term.selector.matches(&classes[other].member.pod.labels))
     };
-    // One member of a class, and all that may share a domain with it.
+    // Counts the most members that a domain can have if it has a member of `class`.
     let beside = |class: usize, there: &[usize]| {
         let others =
             there.iter().filter(|other| !avoids(class, **other) && !avoids(**other, class));
@@ -210,7 +219,8 @@ fn most_in_a_domain(
     most.max().unwrap_or(0).min(skewed.unwrap_or(usize::MAX))
 }
 
-/// The most that a domain can have by the hard spread constraints of one member.
+/// Returns the most members that the hard topology spread constraints of class `one` allow in one
+/// domain, or `usize::MAX` if they set no limit.
 fn most_by_skew(
     view: &View<'_>,
     level: &LevelDomains,
@@ -230,7 +240,8 @@ fn most_by_skew(
         };
         members.iter().all(|other| is_counted(&other.pod)).then_some(())?;
 
-        // Other pods that it counts can fill the other domains.
+        // Count all pods that the constraint selects. Pods that are not members can fill the other
+        // domains, which lets this domain take more members.
         let counted = view.snapshot().pods().filter(|(pod, _)| is_counted(pod)).count();
         let skew = usize::try_from(constraint.max_skew).ok()?;
         Some((counted + (domains - 1) * skew) / domains)

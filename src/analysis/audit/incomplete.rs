@@ -17,7 +17,8 @@ pub(super) const RENDER: &str =
     "audit the cluster, or give --manifests the output of helm template or kubectl kustomize";
 
 pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
-    // Most gaps are in the input. These are risks in the cluster.
+    // Most gaps only mean that the input lacks a fact. The first three are real risks in the
+    // cluster, so they get a higher severity.
     let severity = match gap {
         Gap::NoPrimary | Gap::NoOperator => Severity::High,
         Gap::DataLocation => Severity::Medium,
@@ -38,9 +39,11 @@ pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
     }
 }
 
-/// Without a kind, whole databases and findings can be missing from the result.
+/// Returns a finding if the user may not list some kinds of objects, because whole databases and
+/// findings can then be missing from the result.
 pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
-    // Quotas decide whether a pod returns, and not which failure stops a database.
+    // Ignore kinds such as quotas. They decide whether a new pod is admitted, and not which failure
+    // stops a database.
     let kinds = view.snapshot().forbidden.iter().filter(|kind| !AdmissionRule::is_plural(kind));
     let kinds: BTreeSet<Str> = kinds.cloned().collect();
     let gap = Gap::Forbidden(kinds.clone());
@@ -51,7 +54,8 @@ pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
     })
 }
 
-/// A limit on work has ended the search for nodes that cannot be drained.
+/// Returns a finding if the work limit has left `skipped` nodes without a full check for blocked
+/// drains.
 pub(super) fn of_drains(skipped: usize) -> Option<Finding> {
     (skipped > 0).then(|| Finding {
         text: format!(
@@ -64,8 +68,8 @@ pub(super) fn of_drains(skipped: usize) -> Option<Finding> {
     })
 }
 
-/// What manifests declare without showing its pods: resources, templates, broken workloads and
-/// charts.
+/// Returns findings about the parts of manifests whose pods Quorate cannot derive: custom
+/// resources, templates, invalid workloads and unrendered charts.
 pub(super) fn of_manifests(view: &View<'_>) -> impl Iterator<Item = Finding> {
     let InputGaps { resources, templates, broken, charts, .. } = &view.snapshot().gaps;
     let resources = resources.iter().map(|resource| {
@@ -97,7 +101,7 @@ pub(super) fn of_manifests(view: &View<'_>) -> impl Iterator<Item = Finding> {
     })
 }
 
-/// The policies in files that are ignored, as a whole or in part.
+/// Returns a finding for each policy in the input files that cannot be read, wholly or in part.
 pub(super) fn of_policies(view: &View<'_>) -> impl Iterator<Item = Finding> {
     view.snapshot().gaps.policies.iter().map(|mistake| Finding {
         text: format!("a policy cannot be read: {mistake}"),

@@ -12,18 +12,20 @@ use crate::snapshot::{Group, Member, PodInfo, Snapshot};
 
 /// The endings of labels that differ from pod to pod, or from version to version.
 const VARYING: [&str; 5] = ["hash", "pod-name", "pod-index", "version", "chart"];
-/// The endings of labels with the state of a pod. Some templates have its first value.
+/// The endings of label keys that hold the current state of a pod. Such a label can change even if
+/// the pod template sets its initial value.
 const STATES: [&str; 10] = [
     "active", "health", "leader", "master", "phase", "primary", "ready", "role", "state", "status",
 ];
-/// Without a template, a label with such a value may be a state.
+/// Label values that suggest a changing state. They are checked only if the pod template is
+/// unknown.
 const SWITCHES: [&str; 4] = ["true", "false", "yes", "no"];
-/// Kubernetes copies such labels from the node, so they change when a pod moves.
+/// The prefixes of labels that Kubernetes copies from the node. They change when a pod moves.
 const OF_NODE: [&str; 2] = ["topology.", "failure-domain."];
 /// The beginning of the labels that Kubernetes recommends for the name of an application.
 const RECOMMENDED: &str = "app.kubernetes.io/";
 
-/// The labels that all these pods of a group have, from their creation on.
+/// Returns the labels that all these pods share, and that each pod has unchanged from its creation.
 pub(super) fn lasting(
     snapshot: &Snapshot,
     definition: &Definition,
@@ -40,14 +42,16 @@ pub(super) fn lasting(
         .collect()
 }
 
-/// The selector for a rule in the template of a member. The shards of a database can share that
-/// template, so each pod takes the labels of its part from itself.
+/// Returns the selector for a spread or anti-affinity rule in a member's pod template. Several
+/// shards can share that template, so the labels that name the shard become `own_keys`, whose
+/// values each pod takes from its own labels.
 pub(super) fn for_template(
     snapshot: &Snapshot,
     group: &GroupStanding<'_>,
     member: &Member,
 ) -> MemberSelector {
-    // A pod can have only one constraint for a level, also if its members are in two groups.
+    // If two groups have the same members, both use the selector of the first one, because a pod
+    // can have only one spread constraint for a level.
     let uids = |group: &Group| Vec::from_iter(group.voters().map(|it| it.pod.uid.clone()));
     let groups = snapshot.groups();
     let mut same = groups.of_known(&member.pod.uid).iter().filter(|other| {
@@ -64,7 +68,8 @@ pub(super) fn for_template(
             definition.cluster.iter().chain(&definition.parts).chain(demanded).collect();
         labels.retain(|key, _| keys.contains(&key));
     }
-    // A part with an object of its own shares no template.
+    // A part that is configured in its own object shares no template with other parts, so the label
+    // that names this object needs no per-pod value.
     let object = definition.remedy.of(&member.pod.labels).object.as_ref();
     let own = object.and_then(|object| object.name.as_ref());
     let parts =
@@ -98,15 +103,16 @@ fn lasts(
         return true;
     }
     match template {
-        // The plain `role` of a template tells its pods from those of another StatefulSet.
+        // A label named exactly `role` in the template of a standalone StatefulSet is not a state.
+        // It distinguishes these pods from those of another StatefulSet.
         Some(_) => !ends(&STATES) || name == "role" && snapshot.groups().owners(pod).len() == 1,
         None if is_named(definition, pod) => key.starts_with(RECOMMENDED),
         None => !ends(&STATES) && !SWITCHES.contains(&&**value),
     }
 }
 
-/// Whether the labels of a definition identify the pod. Other releases of an operator can have
-/// other keys than the preset.
+/// Whether the pod has the label from which the definition reads the name of the database. It may
+/// not, because another release of the operator can use other label keys than the preset.
 fn is_named(definition: &Definition, pod: &PodInfo) -> bool {
     definition.cluster.as_ref().is_some_and(|cluster| pod.labels.contains_key(cluster))
 }

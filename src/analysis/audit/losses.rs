@@ -1,4 +1,5 @@
-//! Losses: of declared domains, of two of them at once, and of what somebody names.
+//! Computes which databases stop if certain hosts are lost: those of a declared domain, those of
+//! two declared domains at once, or those that a user names.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -17,14 +18,14 @@ use crate::placement::{
 };
 use crate::snapshot::{Domain, NodeSet};
 
-/// Two declared domains at once are looked at for so many domains, in the order of the
-/// declaration: a thousand pairs, each of which costs a walk over all hosts.
+/// Only the first this many declared domains are checked in pairs. That makes about a thousand
+/// pairs, each of which costs a pass over all hosts.
 const PAIRED_DOMAINS_MAX: usize = 45;
 
-/// Of the names that would have been right an error lists so many.
+/// The most valid names that an error about an unknown name lists.
 const NAMES_MAX: usize = 5;
 
-/// Something that is supposed to be lost.
+/// A failure that a user asks about, such as `zone=b`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Loss {
     /// A domain of a level, or all nodes with a label.
@@ -78,7 +79,8 @@ impl fmt::Display for Loss {
     }
 }
 
-/// What the losses that were asked about do, all at once.
+/// Returns what happens to the groups if all failures in `question.lost` occur at the same time.
+/// Returns None if the user has asked about no failure.
 pub(crate) fn if_lost(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,
@@ -90,7 +92,7 @@ pub(crate) fn if_lost(
     Ok(Some(outcome(question, &lost_hosts(question, domains)?, groups)))
 }
 
-/// The hosts that these losses take.
+/// Returns the hosts that go down with the failures in `question.lost`.
 pub(crate) fn lost_hosts(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,
@@ -168,7 +170,8 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
     outcome
 }
 
-/// Enough members are left, but only the operator replaces a lost primary.
+/// For a group that keeps its quorum but may lose its primary, records whether the failover is in
+/// doubt: only the operator promotes a replica, and its pods may be lost too.
 fn note_failover(
     group: &GroupStanding<'_>,
     hosts: &NodeSet,
@@ -193,8 +196,8 @@ fn note_failover(
     notes.insert(group.key.to_string(), note);
 }
 
-/// What clients see. A replica can only be promoted, and a new pooler only helps, if the rest of
-/// the database is left.
+/// Returns the kind of outage that clients see when `short` lacks members. A milder kind, such as a
+/// wait for a promotion or a new pooler, applies only if the rest of the database survives.
 fn outage(
     group: &GroupStanding<'_>,
     short: &GroupStanding<'_>,
@@ -212,16 +215,16 @@ fn outage(
     if is_milder { own } else { Outage::Stops }
 }
 
-/// Whether a group that seems to survive the losses may stop because of what is not known.
+/// Whether this missing fact could make a group stop although it seems to survive the losses.
 fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
     match gap {
-        // These members count as lost already.
+        // The members that these gaps are about are already counted as lost.
         Gap::Nodes(_) | Gap::NewMembers(_) => false,
-        // The database can only be better off than the rule says.
+        // With these gaps, the real database is at least as tolerant as the assumed rule.
         Gap::Quorum | Gap::Release => false,
         Gap::DataLocation | Gap::Dependency(_) | Gap::Overlay | Gap::Provisioner(_) => true,
         Gap::NoPrimary | Gap::NoExampleNode | Gap::ScaledToZero(_) => true,
-        // This matters only if the primary is lost.
+        // A missing operator matters only if the primary is lost, which `note_failover` checks.
         Gap::NoOperator => false,
         Gap::Zone(_) => {
             lost.iter().any(|loss| !matches!(loss, Loss::Labelled { key, .. } if key == HOST))
@@ -238,7 +241,8 @@ fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
     }
 }
 
-/// The hosts of a domain of a level, else all nodes with the label.
+/// Returns the hosts that `key=value` names. If `key` is a level, these are the hosts of that
+/// failure domain. Otherwise, they are all nodes with the label.
 fn labelled(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,
@@ -270,7 +274,8 @@ fn labelled(
     Ok(hosts)
 }
 
-/// The domain of this name. The domains that it lies in may be left out where that is clear.
+/// Finds a domain by its name. A short name such as `r1` for the rack `zone-a/r1` is accepted if
+/// only one domain has it.
 fn domain_of(level: &LevelDomains, loss: &Loss, value: &Str) -> Result<Domain, LossError> {
     if let Some(domain) = level.column.find(value) {
         return Ok(domain);
@@ -303,7 +308,8 @@ fn unknown(loss: &Loss, expected: &str, names: impl Iterator<Item = Str>) -> Los
 
 type Declared = (BTreeMap<Str, DomainReport>, BTreeMap<String, PairReport>, usize);
 
-/// What the loss of each declared domain does, and of each two, and how many pairs were left out.
+/// Returns the effect of losing each declared domain, the effect of losing each pair of them, and
+/// the number of pairs that were not checked.
 pub(super) fn declared(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,

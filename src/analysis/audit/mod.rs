@@ -1,4 +1,4 @@
-//! Which single failure takes which quorum, and what is to be done about it.
+//! The audit: finds the single failures that would stop a database, and advises how to fix them.
 
 mod accepted;
 mod autoscaled;
@@ -84,35 +84,36 @@ use crate::placement::{
 };
 use crate::snapshot::View;
 
-/// What is asked, and of what.
+/// The input of an audit: the cluster, and the options that the user has chosen.
 #[derive(Clone, Copy)]
 pub struct AuditQuestion<'a> {
     pub view: &'a View<'a>,
-    /// Whose filters say where evicted pods can go.
+    /// The scheduler plugins whose filters decide where evicted pods can go.
     pub framework: &'a Framework,
     pub topology: &'a Topology,
-    /// Where remedies find the fields of operators.
+    /// The presets, which tell remedies which fields of an operator's resource to change.
     pub presets: &'a [Preset],
-    /// None where nobody may list them.
+    /// The PodDisruptionBudgets, or None if the user may not list them.
     pub budgets: Option<&'a [PodDisruptionBudget]>,
-    /// The pods as they are declared, which shows what a user has set already.
+    /// The full pod objects. Remedies read them to see which rules a user has set already.
     pub pods: &'a [Pod],
-    /// Only the databases of this namespace; none for all.
+    /// If set, only the databases of this namespace are audited.
     pub namespace: Option<&'a str>,
     /// The databases whose findings users have accepted.
     pub accepted: &'a Acceptances,
-    /// What is supposed to be lost.
+    /// The failures whose combined effect the user wants to know, such as `zone=b`.
     pub lost: &'a [Loss],
-    /// Where the chance of sampled figures comes from.
+    /// The random seed for the risk figures that are estimated by sampling.
     pub seed: u64,
 }
 
-/// Looks at all groups of a view.
+/// Audits all databases in the question's cluster.
 pub fn audit(question: &AuditQuestion<'_>) -> Result<AuditReport, LossError> {
     audit_for(question, None)
 }
 
-/// With a `focus`, moves are tried only for the groups whose names start with it.
+/// Like [`audit`]. If `focus` is set, moves are searched only for the groups whose names start with
+/// that prefix.
 pub(crate) fn audit_for(
     question: &AuditQuestion<'_>,
     focus: Option<&str>,
@@ -138,7 +139,8 @@ pub(crate) fn audit_for(
         reports.push(GroupReport { spread, ..GroupReport::of(view, group) });
     }
     promoters::findings(view, &domains, groups).into_iter().for_each(|one| findings.add(one));
-    // The worst case in which manifests are placed piles up the first members by itself.
+    // Do not report piled-up primaries for manifests. Their pods are deliberately placed in the
+    // worst way, which itself puts the first members on the same host.
     if view.snapshot().rendered.is_empty() {
         findings.add_primaries(&primaries);
     }
@@ -184,7 +186,7 @@ pub(crate) fn audit_for(
     })
 }
 
-/// A database that is down matters more than one that could stop.
+/// Moves the findings about databases that are down now before those about possible failures.
 fn put_outages_first(findings: &mut [Finding], health: &MapHealth) {
     findings.sort_by_cached_key(|finding| {
         let is_outage =
@@ -193,7 +195,8 @@ fn put_outages_first(findings: &mut [Finding], health: &MapHealth) {
     });
 }
 
-/// Drops the findings that can be about other databases than the selected ones.
+/// Keeps only the findings that concern the selected databases or the whole cluster. Findings about
+/// drains and policies that name no group are dropped, except those about ignored policies.
 fn keep_selected(findings: &mut Vec<Finding>, selected: &[GroupReport]) {
     let names: BTreeSet<String> = selected.iter().map(GroupReport::name).collect();
     findings.retain(|finding| match &finding.group {
@@ -203,7 +206,7 @@ fn keep_selected(findings: &mut Vec<Finding>, selected: &[GroupReport]) {
     });
 }
 
-/// What the audit reports about these groups alone.
+/// Returns the audit's findings about these groups, without the findings about the whole cluster.
 pub fn findings_about(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,

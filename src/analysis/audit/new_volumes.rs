@@ -5,11 +5,11 @@ use crate::model::any_of;
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
 
-/// So many nodes are named on which a volume is missing.
+/// The most nodes that the advice to create a PersistentVolume names.
 const NODES_NAMED_MAX: usize = 3;
 
-/// What to do first if users create the volumes of a claim, and none is free for the pod on these
-/// nodes.
+/// Returns the advice to create a PersistentVolume if the pod has a claim whose StorageClass does
+/// not provision volumes, and no free volume is reachable from these nodes.
 pub fn missing_volume(view: &View<'_>, pod: &PodInfo, nodes: &NodeSet) -> Option<String> {
     let volumes = view.volumes();
     let missing = volumes.shown().claims_of(pod).flatten().find(|claim| {
@@ -27,8 +27,9 @@ pub fn missing_volume(view: &View<'_>, pod: &PodInfo, nodes: &NodeSet) -> Option
     ))
 }
 
-/// What the deletion of a pod's claims destroys; none if they have no data, or if their volumes
-/// stay. `other` is the only other member of its database, if there is just one.
+/// Returns a warning that deleting the pod's claims destroys its data. Returns None if all claims
+/// are unbound or their volumes are retained. `other` is the database's only other member, if there
+/// is just one.
 pub fn data_loss(view: &View<'_>, pod: &PodInfo, other: Option<&Member>) -> Option<String> {
     let volumes = view.volumes().shown();
     // A dump may lack the claim or the volume. It could then have data.

@@ -19,12 +19,12 @@ const APPS: &str = "apps";
 const POLICY: &str = "policy";
 const STATEFUL_SET: &str = "StatefulSet";
 
-/// What a user edits.
+/// The object or Helm release that a user edits to change a database.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Target {
     Object {
         namespace: Str,
-        /// Empty where nobody knows it.
+        /// The API group. It is empty if it is not known.
         group: Str,
         kind: Str,
         name: Str,
@@ -35,7 +35,8 @@ pub(super) enum Target {
 }
 
 impl Target {
-    /// The object that the user of an operator edits, for the pool of one member.
+    /// Finds the object that a user edits to change this group. If the database has several
+    /// objects, such as one for each node pool, `member` selects the one that it belongs to.
     pub(super) fn of(
         snapshot: &Snapshot,
         group: &GroupStanding<'_>,
@@ -54,7 +55,8 @@ impl Target {
             let PodKey { namespace, name } = key;
             Self::Object { namespace, group: group.into(), kind: kind.clone(), name, identity }
         };
-        // The owners of a member know the object best: labels and API groups change over time.
+        // Prefer the member's owner references to the preset, because labels and API groups change
+        // between releases of an operator.
         let owners = member.map(|member| snapshot.groups().owners(&member.pod)).unwrap_or_default();
         if let Some(owner) = owners.into_iter().rev().find(|owner| owner.kind == *kind) {
             return object(owner.group(), kind, &owner.name);
@@ -82,7 +84,8 @@ impl Target {
         }
     }
 
-    /// The commands that fail unless this is still the object that the advice is written for.
+    /// Returns commands that fail if the object is no longer the one that the advice was written
+    /// for.
     pub(super) fn guards(&self) -> Vec<Command> {
         let Self::Object { namespace, group, identity, .. } = self else { return Vec::new() };
         let guards = self.kubectl("wait").map(|wait| identity.guards(&wait, group, namespace));
@@ -103,21 +106,23 @@ impl Target {
         }
     }
 
-    /// The command that puts a value into a field, without any list on the way.
+    /// Returns the `kubectl patch` command that sets a field. The path must not lead through a
+    /// list.
     pub(super) fn patch(&self, field: &str, value: &Value) -> Option<Command> {
         let patch = nested(field, value);
         Some(self.kubectl("patch")?.flag("--type", "merge").flag("--patch", patch))
     }
 
-    /// Whether the custom resource has something in this field. Only those fields are known that
-    /// contain numbers, as constraints and weighted terms do.
+    /// Whether this field is set in the custom resource. Quorate remembers only fields that contain
+    /// numbers, which spread constraints and weighted affinity terms do.
     pub(super) fn has_field(&self, snapshot: &Snapshot, field: &str) -> bool {
         let Self::Object { namespace, group, kind, name, .. } = self else { return false };
         let key = PodKey::new(namespace.clone(), name.clone());
         snapshot.groups().has_field(&key, group, kind, field)
     }
 
-    /// New values for fields of the object.
+    /// Describes a change that gives fields of this object new values. Returns None for a Helm
+    /// release, or if `values` is empty.
     pub(super) fn change(&self, values: Vec<(Str, Value)>) -> Option<FieldChange> {
         let Self::Object { namespace, group, kind, name, .. } = self else { return None };
         let [namespace, group, kind, name] = [namespace, group, kind, name].map(Str::clone);
@@ -134,7 +139,8 @@ impl Target {
         Some(self.kubectl("rollout status")?.flag("--timeout", WAIT_MAX))
     }
 
-    /// A command about the object; none for what kubectl does not change.
+    /// Starts a kubectl command for this object. Returns None for a Helm release, and for a kind
+    /// that is neither a PodDisruptionBudget nor able to own pods.
     fn kubectl(&self, subcommand: &'static str) -> Option<Command> {
         let Self::Object { namespace, group, kind, name, .. } = self else { return None };
         let command = Command::kubectl(subcommand).namespace(namespace).resource(group, kind, name);
@@ -148,7 +154,8 @@ pub(super) fn nested(field: &str, value: &Value) -> Value {
     field.rsplit('.').fold(value.clone(), |inner, step| json!({step: inner}))
 }
 
-/// The command that sets a field, or opens the object where no patch can do it.
+/// Returns the `kubectl patch` command that sets a field. Returns `kubectl edit` instead if
+/// `by_hand` is set, or if no merge patch can set the field.
 pub(super) fn command(
     target: &Target,
     fields: &PresetRemedy,
@@ -162,7 +169,8 @@ pub(super) fn command(
     }
 }
 
-/// A change of one field; without a value, users have to find it themselves.
+/// Builds the remedy that changes one field of `target`. `value` is None if users have to work out
+/// the new value themselves.
 pub(super) fn changed(
     target: &Target,
     field: &Str,

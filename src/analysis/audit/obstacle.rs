@@ -1,4 +1,4 @@
-//! What is in the way of a member that should move.
+//! Explains why a member cannot move to a safer node, and what would let it move.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use crate::safety::{Blocker, can_take_data, targets_of};
 use crate::snapshot::{NodeSet, Overlay, PodInfo, View};
 use crate::steps::Step;
 
-/// So many reasons are listed.
+/// The most reasons for refused nodes that a message lists.
 const REASONS_MAX: usize = 3;
 
 #[derive(Clone, Debug)]
@@ -26,7 +26,8 @@ pub(crate) struct Obstacle {
 }
 
 impl Obstacle {
-    /// Why the search has left a group of this view crowded. None if it is not.
+    /// Explains why the search for moves has left too many members of this group in one domain.
+    /// Returns None if no domain has too many.
     pub(crate) fn of(
         replay: &Replay<'_>,
         view: &View<'_>,
@@ -46,7 +47,7 @@ impl Obstacle {
         let feasible = replay.feasible(&pod, &without);
         let has_room = feasible.iter().any(|node| open.contains(*node));
 
-        // The driver may be all that a node lacks.
+        // Check the move against a concrete node, to notice if that node only lacks the CSI driver.
         let target = feasible.into_iter().find(|node| wanted.contains(*node));
         let verdict = match has_room {
             true => replay.may_move_today(&member.pod, new_volumes),
@@ -68,7 +69,8 @@ impl Obstacle {
         let name = &pod.key.name;
         let filtered = filters.filter(pod, view).unwrap_or_default();
         if let Some((plugin, status)) = &filtered.diagnosis.rejected {
-            // Quorate refuses claims for devices, but that says nothing about kube-scheduler.
+            // Quorate's filters refuse pods with resource claims, but kube-scheduler may well place
+            // this pod. So report that its next node is unknown.
             if plugin.as_deref() == Some(UNSUPPORTED_FIELDS)
                 && is_default_scheduler(&pod.template.scheduler_name)
             {
@@ -119,7 +121,7 @@ impl Obstacle {
         Self { because, remedy: Step::manual(make_room(pod, view, wanted, &occupied)).into() }
     }
 
-    /// Cause and remedy in one step.
+    /// Converts the obstacle into one step of advice, whose text has both the remedy and the cause.
     pub(crate) fn into_step(self) -> Step {
         let text =
             format!("{}. No member can move now, because {}", self.remedy.text, self.because);
@@ -133,7 +135,8 @@ impl From<Blocker> for Obstacle {
     }
 }
 
-/// What gives the pod a place on the wanted nodes. Other pods fill the `occupied` ones.
+/// Returns advice on how to make room for the pod on the `wanted` nodes. `occupied` are the wanted
+/// nodes that refuse it only because of other pods.
 fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSet) -> String {
     let nodes = view.nodes();
     let column = view.topology(&ZONE.into());

@@ -13,9 +13,9 @@ use crate::steps::{Command, Step};
 /// The voters that are down, by reason.
 type DownVoters<'a> = BTreeMap<DownReason, Vec<&'a Member>>;
 
-/// What is wrong with a group that has fewer working members than it should. `placement` is the
-/// same group if all its members on nodes were healthy. `is_stopped` is whether any part of its
-/// database is down.
+/// Returns a finding if the group has fewer working members than it should. `placement` is the same
+/// group as it would be if all its members on nodes were healthy. `is_stopped` is whether any part
+/// of its database is down.
 pub(super) fn finding(
     replay: &Replay<'_>,
     group: &GroupStanding<'_>,
@@ -55,7 +55,8 @@ pub(super) fn finding(
     Some(Finding {
         text: format!("{}: {meaning}", facts.join("; ")),
         remedy: Remedy::from(steps),
-        // A crash on top of a missing member must not turn a failing CI job into a passing one.
+        // With a member missing, `placement` is checked too. Otherwise, a further crash that stops
+        // the database would clear this flag, and a failing CI job would pass.
         takes_quorum: (!is_stopped && is_at_risk(group))
             || (is_short && group.established.is_none() && is_at_risk(placement)),
         ..Finding::about(group, severity, kind)
@@ -80,7 +81,8 @@ fn consequence(group: &GroupStanding<'_>, domains: &FailureDomains) -> (Severity
     } else if group.gaps.contains(&Gap::NoPrimary) {
         (Severity::High, "the database needs a failover".to_owned())
     } else if group.tolerance == 0 {
-        // Where there is only one host no other placement helps.
+        // If no single domain is to blame, as with only one host, no other placement helps. So the
+        // severity is lower.
         let severity = if lost_by.is_empty() { Severity::Medium } else { Severity::Critical };
         (severity, format!("the database {stop} if one more is lost"))
     } else if lost_by.is_empty() {
@@ -96,7 +98,7 @@ fn consequence(group: &GroupStanding<'_>, domains: &FailureDomains) -> (Severity
     }
 }
 
-/// `pods db-0 and db-1 are not ready`
+/// Describes members that are down, for example `pods db-0 and db-1 are not ready`.
 fn describe(view: &View<'_>, reason: DownReason, members: &[&Member]) -> String {
     let (pods, are) = if members.len() == 1 { ("pod", "is") } else { ("pods", "are") };
     let clause = format!("{pods} {} {are} {reason}", pod_names(members));
@@ -108,7 +110,8 @@ fn describe(view: &View<'_>, reason: DownReason, members: &[&Member]) -> String 
     }
 }
 
-/// Most members come back by themselves, so these steps change nothing.
+/// Returns the advice for members that are down. It only waits or inspects, because most members
+/// come back by themselves.
 fn advice(view: &View<'_>, reason: DownReason, members: &[&Member]) -> Step {
     let pods = pod_names(members);
     let nodes = node_names(view, members);
@@ -146,7 +149,7 @@ fn find_ended(replay: &Replay<'_>, group: &GroupStanding<'_>) -> Option<Step> {
     Some(Step::inspect(text, Command::quorate("why").operand(ended)))
 }
 
-/// What shows why members are missing: they wait for a node, or nobody has created them.
+/// Returns a step that shows why members are missing: their pods are pending, or were not created.
 fn find_missing(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
     let mut waiting: Vec<&Str> = group.pods.waiting.values().map(|pod| &pod.key.name).collect();
     waiting.sort();

@@ -1,4 +1,4 @@
-//! What a user does for a member that no node takes, in terms of its operator.
+//! Advice for a member that fits on no node, with the commands and fields of its operator.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::safety::{Blocker, Restriction, is_lost};
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
 use crate::steps::Step;
 
-/// A pending member of a database that has others on nodes, so that it can copy their data.
+/// A pending member of a database that has other members on nodes, from which it can copy the data.
 pub struct PendingMember<'a> {
     view: &'a View<'a>,
     remedies: Remedies<'a>,
@@ -23,7 +23,7 @@ pub struct PendingMember<'a> {
 }
 
 impl<'a> PendingMember<'a> {
-    /// None if the pod is no such member.
+    /// Returns None unless the pod is a voting member whose database has other members on nodes.
     pub fn of(view: &'a View<'a>, presets: &'a [Preset], pod: &PodInfo) -> Option<Self> {
         let membership = view.memberships(pod).into_iter().find(|one| one.voter)?;
         let domains = FailureDomains::of(view, &Topology::default());
@@ -33,7 +33,8 @@ impl<'a> PendingMember<'a> {
         Some(Self { view, remedies, group, member })
     }
 
-    /// How it gets a new volume, or why it must not. Nothing checks where it then lands.
+    /// Returns the steps that give the member a new volume, or the advice for what forbids that.
+    /// Unlike `replacement`, it does not check which node the member then gets.
     pub fn replace(&self) -> Remedy {
         let procedure = self.procedure();
         match &procedure.grant {
@@ -42,13 +43,15 @@ impl<'a> PendingMember<'a> {
         }
     }
 
-    /// The steps that give it a new volume, if that is safe and helps.
+    /// Returns the steps that give the member a new volume. Fails if that is unsafe or would not
+    /// help.
     pub(crate) fn replacement(&self, replay: &Replay<'_>) -> Result<Vec<Step>, Blocker> {
         let pod = &self.member.pod;
         let procedure = self.procedure();
         replay.check(&procedure.steps())?;
         procedure.grant.transpose()?;
-        // The operator selects the host of a member without claims.
+        // A member without claims is tied to a host by its operator, which also selects the next
+        // one.
         if !pod.has_claims() {
             return Ok(self.procedure().advice());
         }
@@ -67,7 +70,7 @@ impl<'a> PendingMember<'a> {
             return Ok(vec![Step::manual(volume), self.procedure().deferred()]);
         }
 
-        // Any place is better than a volume that is gone.
+        // If the old volume is lost, even an unsafe node is better than staying pending.
         if is_lost(self.view, pod) && !replay.feasible(&successor, &view).is_empty() {
             let warning = Step::wait(
                 "if you can, wait for a node in another failure domain. Now the new volume can \
@@ -85,15 +88,18 @@ impl<'a> PendingMember<'a> {
             ..Move::new(&self.member.pod, Str::default(), Str::default())
         };
         let procedure = self.remedies.procedure(self.view, &self.group, &self.member, planned);
-        // It is pending already, so a scheduler that is gone makes nothing worse.
+        // Leave out the step that checks that Quorate runs. The member is pending already, so a
+        // missing scheduler makes nothing worse.
         Procedure { has_leader: true, ..procedure }
     }
 
-    /// How the database does without it, if enough members are left and all of them stay.
+    /// Returns the advice to shrink the database to the members that have nodes. The advice is
+    /// empty unless these can still tolerate a loss, and shrinking removes none of them.
     pub fn run_only_placed(&self) -> Remedy {
         let group = &self.group;
         let placed = group.placed;
-        // A StatefulSet that shrinks removes its last pods, wherever the pending one is.
+        // A StatefulSet that shrinks removes its highest ordinals, even if a lower one is the
+        // pending pod.
         let stays = |member: &Member| {
             member.pod.is_of("StatefulSet")
                 && ordinal(&member.pod.key.name).is_some_and(|ordinal| ordinal < placed)

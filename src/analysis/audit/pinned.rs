@@ -1,11 +1,11 @@
-//! Volumes that keep members where they are: no rescheduling takes those apart.
+//! Finds members whose volumes tie them to a failure domain, so that rescheduling cannot move them.
 
 use crate::model::PodKey;
 use crate::placement::{GroupStanding, LevelDomains};
 use crate::snapshot::volumes::VolumeInfo;
 use crate::snapshot::{Domain, Member, NodeSet, PodInfo, View};
 
-/// The voters of a domain that can run in it only, because of their volumes.
+/// Returns the voters in this domain that cannot leave it because of their volumes.
 pub(super) fn pinned<'a>(
     view: &View<'_>,
     group: &GroupStanding<'_>,

@@ -1,5 +1,5 @@
-//! A member was placed at a level that was given up: what its event reports at once, in the words
-//! of the audit.
+//! Writes the text of the event for a member that was placed in a domain whose failure stops its
+//! database. The text uses the same wording as the audit.
 
 use super::remedies::Remedies;
 use super::words;
@@ -12,14 +12,14 @@ use crate::steps::Command;
 /// One level at which the domain of a member stops the database.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoppingLevel {
-    /// The label of the nodes.
+    /// The node label that defines the level, such as `topology.kubernetes.io/zone`.
     pub level: Str,
-    /// The group, the domain that stops it, and what would repair that.
+    /// A sentence that names the group, the domain whose failure stops it, and the remedy.
     pub text: String,
 }
 
-/// The levels that were given up for a pod which stands on its node: those whose domain there has
-/// more of one of its groups than may be gone.
+/// Returns the levels at which a placed pod is unsafe: its domain there has more members of one of
+/// its groups than that group can lose.
 pub fn degraded(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -99,8 +99,8 @@ customResource: {group: db.io, kind: Database}
 verified: {by: source, release: v1}
 ";
 
-    /// What is said of the last of these members, by their nodes, which are in the zone of their
-    /// first letter.
+    /// Places `members`, each given as its node and rack, and checks the event texts for the last
+    /// one. The first letter of a node's name is its zone.
     fn check(nodes: &[&str], members: &[(&str, Option<&str>)], expected: &[&str]) {
         let preset = Preset::parse("db", PRESET).unwrap();
         let mut snapshot = Snapshot::default();
@@ -145,7 +145,8 @@ verified: {by: source, release: v1}
                  (spec.members in the Database orders). Add them while all members are ready, as \
                  the documentation of the database describes"],
         );
-        // Others placed it so, or a filter left nothing else.
+        // Zone c is free, but was not used: another scheduler placed the pod, or a filter refused
+        // c1.
         check(
             &["a1", "a2", "b1", "c1"],
             &[("a1", None), ("b1", None), ("a2", None)],
@@ -159,7 +160,8 @@ verified: {by: source, release: v1}
     fn a_well_placed_member_has_no_event_and_members_of_one_rack_count_once() {
         let nodes = ["a1", "a2", "b1", "c1"];
         check(&nodes, &[("a1", None), ("b1", None), ("c1", None)], &[]);
-        // The zone of another member stops the database, and its event has said so.
+        // The last member gets no event. Zone a stops the database, but the member there has
+        // reported it.
         check(&["a1", "a2", "b1"], &[("a1", None), ("a2", None), ("b1", None)], &[]);
         let racks =
             |last| [("a1", Some("r1")), ("b1", Some("r2")), ("c1", Some("r3")), ("a2", Some(last))];

@@ -1,4 +1,5 @@
-//! Operators that one failure would take, together with a primary that they should replace.
+//! Findings about operators that one failure would take down together with a primary, so that no
+//! operator is left to promote a replica.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,8 @@ use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding, Promoter, Promoters};
 use crate::snapshot::View;
 
-/// Kubernetes marks a node after 50 s, and by default a pod tolerates that for 5 minutes.
+/// How long it takes until the pods of a failed node are replaced. Kubernetes marks the node as not
+/// ready after 50 s, and by default a pod tolerates that for 5 minutes.
 pub(super) const REPLACED_AFTER: &str = "about 6 minutes";
 
 /// One finding for each operator whose working pods share a domain.
@@ -32,7 +34,7 @@ fn finding(
     groups: &[&GroupStanding<'_>],
     domains: &FailureDomains,
 ) -> Option<Finding> {
-    // The widest domain has the most primaries.
+    // Find the widest domain that has all pods of the operator, because it has the most primaries.
     let (level, domain) =
         domains.levels.iter().filter(|it| it.column.len() > 1).find_map(|level| {
             let domain = level.domain(*nodes.first()?)?;

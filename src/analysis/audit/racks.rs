@@ -1,4 +1,4 @@
-//! Racks of a database that share a failure domain.
+//! Advice for a database whose own racks (sets of members) share a failure domain of the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,13 +9,14 @@ use crate::model::Str;
 use crate::placement::{GroupStanding, HOST, LevelDomains};
 use crate::steps::{Action, Command, Step};
 
-/// Fields with labels of nodes. There is no label for a group of hosts, so users add one.
+/// The name of the operator's field that ties a rack to node labels. No standard label marks a set
+/// of hosts, so users have to add one.
 const NODE_LABELS: &str = "nodeAffinityLabels";
-/// The key of such a label.
+/// The key of the node label that users are advised to add for each rack.
 const RACK: &str = "rack";
 
-/// What a user sets when the members of each rack are in domains of their own, so that they stay
-/// there.
+/// Returns the advice to tie each rack of the database to the domains that its members are in.
+/// `group` must show the members after they have been moved apart.
 pub(super) fn keep_apart(
     group: &GroupStanding<'_>,
     level: &LevelDomains,

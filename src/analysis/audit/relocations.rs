@@ -1,5 +1,6 @@
-//! The steps of a move as plain text, for programs that were written before steps had a type.
-//! Nothing here passes the safety check: `plan` and `audit` return steps that have.
+//! The steps of a move as plain text, for programs that were written before the type `Step`
+//! existed. These steps have not been through the safety check, unlike those from `plan` and
+//! `audit`.
 
 use super::new_volumes::missing_volume;
 use super::remedies::Remedies;
@@ -12,7 +13,7 @@ use crate::placement::GroupStanding;
 use crate::snapshot::{Member, View};
 use crate::steps::{Action, lines};
 
-/// Knows the commands for each operator.
+/// Writes the commands that move a member, as its operator requires them.
 pub struct Relocations<'a> {
     view: &'a View<'a>,
     remedies: Remedies<'a>,
@@ -21,21 +22,22 @@ pub struct Relocations<'a> {
 /// What a user does to move one member.
 #[derive(Debug)]
 pub struct Steps {
-    /// What has to be there first; none if nothing is missing.
+    /// What the user has to create before the move, such as a PersistentVolume. None if nothing.
     pub first: Option<String>,
     pub text: String,
-    /// What the commands destroy, in whole sentences but for the last full stop.
+    /// A warning about the data that the commands destroy. Its last sentence has no full stop.
     pub warning: Option<String>,
     pub commands: Vec<String>,
-    /// The commands that wait until the member is back; none where its pod gets another name.
+    /// The commands that wait until the member is back. Empty if its new pod gets another name.
     pub awaited: Vec<String>,
-    /// The commands for when it is back.
+    /// The commands to run after the member is back.
     pub afterwards: Vec<String>,
-    /// What has to be true before the next member moves, to be read after `when`.
+    /// The condition for moving the next member, worded to follow the word "when".
     pub until: String,
 }
 
-/// What a user does before the first member moves, and after the last one.
+/// The two steps that close nodes to new pods before the first move, and reopen them after the
+/// last.
 #[derive(Debug)]
 pub struct Hold {
     pub start: HoldStep,
@@ -89,7 +91,7 @@ impl<'a> Relocations<'a> {
         Hold { start, end }
     }
 
-    /// `zone zone-a`
+    /// Returns a domain's level and name as reports show them, for example `zone zone-a`.
     pub fn domain(level: &str, name: &str) -> Str {
         words::domain(level, name)
     }

@@ -1,4 +1,4 @@
-//! What all remedies know about operators and about the cluster.
+//! The context that all remedies share: the presets of operators, and the state of the cluster.
 
 use rustc_hash::FxHashMap;
 
@@ -15,7 +15,7 @@ use crate::snapshot::{Member, PodInfo, Snapshot, View};
 
 const NAME: &str = "app.kubernetes.io/name";
 
-/// What is known of operators and of the cluster.
+/// Writes remedies. It holds the presets and the cluster state that they are based on.
 #[derive(Debug)]
 pub(crate) struct Remedies<'a> {
     presets: FxHashMap<&'a Str, &'a Preset>,
@@ -26,7 +26,7 @@ pub(crate) struct Remedies<'a> {
     pub(super) snapshot: &'a Snapshot,
 }
 
-/// What a user changes for all members of a group, and the fields that the preset knows.
+/// The object that a user edits to change all members of a group, with its fields from the preset.
 pub(super) struct GroupObject<'a> {
     pub fields: &'a PresetRemedy,
     pub target: Target,
@@ -47,7 +47,7 @@ impl<'a> Remedies<'a> {
         self.has_leader && *member.pod.template.scheduler_name == *OURS
     }
 
-    /// The fields for pods that one of these owners creates beside a database.
+    /// Returns the preset's fields for helper pods, such as poolers, that have one of these owners.
     pub(super) fn helper(&self, owners: &[&api::OwnerReference]) -> Option<&'a PresetRemedy> {
         self.presets.values().flat_map(|preset| &preset.helpers).find(|helper| {
             let is_owner = |it: &RemedyObject| {
@@ -87,7 +87,8 @@ impl<'a> Remedies<'a> {
         let fields = group.definition.remedy.of(&member.pod.labels);
         let object = Target::of(self.snapshot, group, preset, fields, Some(member)).name().clone();
         let grant = planned.new_volumes.then(|| {
-            // Whether the others have the data does not depend on where they run.
+            // The default topology is enough here, because whether the other members have a copy of
+            // the data does not depend on failure domains.
             Grant::of(view, &FailureDomains::of(view, &Topology::default()), &member.pod)
         });
         let has_leader = self.has_leader;

@@ -20,7 +20,7 @@ pub struct Remedy {
     pub resource: Option<String>,
     /// The path of the field to change in that object.
     pub field: Option<Str>,
-    /// The number of commands before the second step, before the third one, and so on.
+    /// For each step after the first, the index in `commands` at which its commands start.
     #[serde(skip)]
     pub starts: Vec<usize>,
     /// The new values, if they are known. `quorate fix` makes a patch of them.
@@ -29,14 +29,15 @@ pub struct Remedy {
 }
 
 impl Remedy {
-    /// What to do, one thing after the other, and the number of commands before the next thing.
+    /// Returns the text of each step, with the index in `commands` at which the step's commands
+    /// end.
     pub fn steps(&self) -> impl Iterator<Item = (&str, usize)> {
         let whole = Some(self.text.as_str()).filter(|_| self.steps.is_empty());
         let ends = self.starts.iter().copied().chain(std::iter::repeat(self.commands.len()));
         self.steps.iter().map(|step| step.text.as_str()).chain(whole).zip(ends)
     }
 
-    /// The same remedy with another sentence for its first step.
+    /// Returns this remedy with the text of its first step rewritten by `reword`.
     pub(super) fn reworded(self, reword: impl FnOnce(&str) -> String) -> Self {
         let mut steps = self.steps.clone();
         if let Some(step) = steps.first_mut() {
@@ -45,8 +46,8 @@ impl Remedy {
         self.with_steps(steps)
     }
 
-    /// The same remedy with the JSON Patch that the API server has checked. `change` belongs to
-    /// the last step that patches something.
+    /// Returns this remedy with `patch`, a JSON Patch that the API server has checked, as the
+    /// command of its last patching step. That is the step which `self.change` describes.
     pub(crate) fn with_patch(self, patch: &[Operation]) -> Self {
         let is_last =
             |step: &&mut Step| step.is_manual() || matches!(step.action, Action::Patch { .. });
@@ -66,7 +67,7 @@ impl Remedy {
         self.with_steps(steps)
     }
 
-    /// The same remedy with other steps.
+    /// Returns this remedy with these steps, and with its text and commands rebuilt from them.
     pub(crate) fn with_steps(self, steps: Vec<Step>) -> Self {
         let starts = (1..steps.len())
             .map(|before| steps[..before].iter().map(|step| step.commands.len()).sum())
@@ -74,7 +75,8 @@ impl Remedy {
         Self { text: steps::summary(&steps), commands: steps::lines(&steps), starts, steps, ..self }
     }
 
-    /// Points all commands at one cluster.
+    /// Adds `flags`, such as `--context`, to all commands, so that they run against the right
+    /// cluster.
     pub(crate) fn connect(&mut self, flags: &[String]) {
         steps::connect(&mut self.steps, flags);
         self.commands = steps::lines(&self.steps);
@@ -94,7 +96,7 @@ impl From<Step> for Remedy {
 }
 
 impl From<String> for Remedy {
-    /// Advice that is only a sentence.
+    /// Makes a remedy of one manual step, without commands.
     fn from(text: String) -> Self {
         Step::manual(text).into()
     }

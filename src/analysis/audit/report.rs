@@ -1,4 +1,4 @@
-//! What comes out, as it is printed: `docs/reference/json.md` has every field.
+//! The types of the audit's report. `docs/reference/json.md` describes every field.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,14 +18,14 @@ use crate::placement::{
 };
 use crate::snapshot::{NodeIndex, SizeSource, View};
 
-/// Names this layout of the report.
+/// The name and version of the report's JSON schema.
 pub(super) const SCHEMA: &str = "quorate.dev/audit/v2";
 
-/// So many hosts are named, those with the most primaries.
+/// How many hosts the report lists among those with the most primaries.
 const HOSTS_SHOWN_MAX: usize = 10;
 
-/// Of the pairs of hosts that take a quorum so many are named, the others counted: of five voters
-/// there are ten.
+/// How many fatal pairs of hosts the report names for a group. Further pairs are only counted. Ten
+/// is the number of pairs among five voters.
 const PAIRS_SHOWN_MAX: usize = 10;
 
 #[derive(Clone, Debug, Serialize)]
@@ -33,21 +33,22 @@ const PAIRS_SHOWN_MAX: usize = 10;
 pub struct AuditReport {
     pub schema: &'static str,
     pub summary: Summary,
-    /// The worst first.
+    /// The findings, the worst first.
     pub findings: Vec<Finding>,
-    /// What users have accepted. It does not change the exit code.
+    /// The findings that users have accepted. They do not affect the exit code.
     pub accepted: Vec<Accepted>,
     /// Which nodes cannot be drained, and why.
     pub drains: Vec<Drain>,
-    /// For so many nodes, `drains` has only what budgets refuse from the start.
+    /// The number of nodes that a work limit has left without a full drain simulation. For these,
+    /// `drains` has only the evictions that budgets refuse from the start.
     pub drains_left_out: usize,
-    /// By namespace, cluster and part.
+    /// The report on each group, sorted by namespace, database and part.
     pub groups: Vec<GroupReport>,
-    /// The levels that labels of nodes tell, the widest first.
+    /// The levels of failure domains that node labels define, such as zones, the widest first.
     pub levels: Vec<ClusterLevel>,
     /// Declared domains, by name.
     pub domains: BTreeMap<Str, DomainReport>,
-    /// Pairs of declared domains, by both names with a comma between.
+    /// The effect of losing two declared domains at once. The key is both names, as in `a,b`.
     pub pairs: BTreeMap<String, PairReport>,
     pub pairs_left_out: usize,
     pub risk: Risk,
@@ -57,7 +58,7 @@ pub struct AuditReport {
     pub unknown_databases: BTreeSet<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_lost: Option<IfLost>,
-    /// What the map needs of `groups`.
+    /// The health of the groups, in the form that the map of the cluster needs.
     #[serde(skip)]
     pub health: MapHealth,
 }
@@ -66,12 +67,13 @@ pub struct AuditReport {
 #[serde(rename_all = "camelCase")]
 pub struct Summary {
     pub nodes: usize,
-    /// The pods that stand on nodes.
+    /// The number of pods that have a node.
     pub pods: usize,
     pub groups: usize,
-    /// The groups of which nobody has said by which rule they count.
+    /// The number of groups whose quorum rule is a guess.
     pub guessed: usize,
-    /// The groups whose quorum one domain takes, at a level with several domains.
+    /// The number of groups that lose their quorum if one domain fails. Levels that have only one
+    /// domain do not count.
     pub lost_by_one_domain: usize,
     /// The groups that have no quorum now.
     pub down: usize,
@@ -81,7 +83,7 @@ pub struct Summary {
     pub findings: BTreeMap<Severity, usize>,
 }
 
-/// How much harm is near, the most first.
+/// How urgent a finding is. The most severe variant comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Severity {
@@ -125,7 +127,7 @@ pub enum FindingKind {
     Dependency,
     Spot,
     NotGuaranteed,
-    /// A database with several members cannot do without a certain pod.
+    /// A database has several pods, but depends on one particular pod.
     SinglePoint,
 }
 
@@ -134,13 +136,13 @@ pub enum FindingKind {
 pub struct Finding {
     pub severity: Severity,
     pub kind: FindingKind,
-    /// The group; none where the finding is about the cluster.
+    /// The group that the finding is about, or None if it is about the whole cluster.
     pub group: Option<String>,
     pub text: String,
     pub remedy: Remedy,
-    /// Whether one domain takes a quorum.
+    /// Whether the finding says that the failure of one domain costs a group its quorum.
     pub takes_quorum: bool,
-    /// The domains that it speaks of.
+    /// The names of the failure domains that the finding is about.
     pub domains: Vec<Str>,
 }
 
@@ -159,34 +161,36 @@ pub struct GroupReport {
     pub namespace: Str,
     pub cluster: Str,
     pub part: Str,
-    /// How many voters there are to be.
+    /// How many voters the group should have.
     pub size: u32,
     pub size_source: SizeSource,
-    /// How many voters stand on nodes.
+    /// How many voters have a node.
     pub placed: u32,
     pub preset: Option<Str>,
     /// The PlacementPolicy or ClusterPlacementPolicy that covers the group.
     pub policy: Option<Str>,
     pub rule: &'static str,
     pub rule_is_guess: bool,
-    /// Why this rule.
+    /// The reason why this quorum rule applies to the group.
     pub rule_reason: Str,
-    /// What all that follows counts: voters, or the racks or hosts that the database keeps copies
-    /// of the same data apart by.
+    /// The unit of the numbers below. It is voters, unless the database keeps the copies of its
+    /// data in different racks or on different hosts. Then it is racks or hosts.
     pub unit: &'static str,
     /// How many racks the database is configured with, if any.
     pub racks: Option<u32>,
-    /// How many more the group can lose now.
+    /// How many more voters, racks or hosts (see `unit`) the group can lose now and still serve.
     pub can_lose: u32,
     pub levels: Vec<LevelReport>,
     pub lost_by_declared: Vec<Str>,
     pub lost_by_pairs: HostPairs,
     pub primary: Option<PrimaryReport>,
     pub basis: Basis,
-    /// For a group from manifests, what keeps it safe at each level.
+    /// For a group from manifests, how firmly its scheduling rules ensure a safe spread at each
+    /// level.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub spread: BTreeMap<Str, Spread>,
-    /// A patch or a variable may change its manifests, and so `spread` too.
+    /// Whether a patch or a variable may change the group's manifests, so that `spread` is
+    /// uncertain.
     #[serde(skip)]
     pub(crate) is_overlaid: bool,
     #[serde(flatten)]
@@ -200,9 +204,9 @@ pub struct LevelReport {
     pub mode: Mode,
     /// How many domains the group could use.
     pub domains: u32,
-    /// How many a domain may have.
+    /// The most members of the group that one domain should have.
     pub allowed: u32,
-    /// The most in one domain.
+    /// The number of members in the domain that has the most.
     pub max_members: u32,
     /// Whether some placement survives the loss of any one domain.
     pub feasible: bool,
@@ -217,7 +221,7 @@ pub struct DomainMembersReport {
     pub members: u32,
 }
 
-/// What keeps one domain of a level from getting the quorum of a group.
+/// How firmly the manifests prevent one domain from getting more members than a group can lose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Spread {
@@ -225,16 +229,16 @@ pub enum Spread {
     Guaranteed,
     /// The pods name Quorate as their scheduler, which spreads them while there is room.
     Scheduler,
-    /// The rules also allow a placement that one domain stops.
+    /// The rules also allow a placement in which the failure of one domain stops the database.
     Allowed,
 }
 
-/// Pairs of hosts of which neither takes the quorum alone.
+/// The pairs of hosts that stop a group if both fail, although neither does so alone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct HostPairs {
     pub count: usize,
-    /// The first of them.
+    /// The first pairs, at most `PAIRS_SHOWN_MAX`.
     pub pairs: Vec<[Str; 2]>,
 }
 
@@ -243,7 +247,7 @@ pub struct HostPairs {
 pub struct PrimaryReport {
     pub pod: Str,
     pub node: Str,
-    /// Its operator says so; otherwise it is foreseen.
+    /// True if the operator reports this pod as the primary, and false if Quorate only predicts it.
     pub live: bool,
 }
 
@@ -259,7 +263,7 @@ pub struct ClusterLevel {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DomainReport {
-    /// How many hosts die with it.
+    /// How many hosts go down if this domain fails.
     pub hosts: usize,
     /// How many groups lose their quorum.
     pub groups: usize,
@@ -268,7 +272,8 @@ pub struct DomainReport {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PairReport {
-    /// How many hosts die when both are gone, and how many of them would live with either.
+    /// How many hosts go down if both domains fail. `only_together` counts those among them that
+    /// survive the failure of either domain alone.
     pub hosts: usize,
     pub only_together: usize,
     pub groups: usize,
@@ -278,11 +283,12 @@ pub struct PairReport {
 #[serde(rename_all = "camelCase")]
 pub struct PrimariesReport {
     pub total: u32,
-    /// The most on one host.
+    /// The highest number of primaries on one host.
     pub max: u32,
-    /// The most on one host if they were spread evenly over the hosts that can hold them.
+    /// The highest number of primaries on one host if they were spread evenly over all eligible
+    /// hosts.
     pub ideal: u32,
-    /// The hosts with the most.
+    /// The hosts with the most primaries.
     pub hosts: Vec<HostPrimaries>,
 }
 
@@ -293,7 +299,7 @@ pub struct HostPrimaries {
     pub primaries: u32,
 }
 
-/// What the loss that was asked about does.
+/// The effect of the failures that the user has asked about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct IfLost {
@@ -304,9 +310,11 @@ pub struct IfLost {
     pub down: Vec<String>,
     /// The groups that may stop, with what is not known about them.
     pub unknown: BTreeMap<String, String>,
-    /// The groups that lose members and survive by a guess, with what it assumes.
+    /// The groups that lose members and survive only according to a guessed rule, each with the
+    /// assumption behind that guess.
     pub assumed: BTreeMap<String, String>,
-    /// Whether `--ask` would replace one of these guesses.
+    /// Whether `--ask` could replace one of the guesses in `assumed` with the database's own
+    /// answer.
     pub can_ask: bool,
 }
 
@@ -316,21 +324,22 @@ pub struct LostGroup {
     pub group: String,
     pub placed: u32,
     pub lost: u32,
-    /// How many the group could lose before.
+    /// How many members the group could afford to lose before this failure.
     pub can_lose: u32,
-    /// How many would still work, and how many the group needs.
+    /// How many members would still work. `needed` is how many the group needs to serve.
     pub left: u32,
     pub needed: u32,
     /// What the numbers count: `member`, `rack` or `host`.
     #[serde(skip)]
     pub unit: &'static str,
     pub outage: Outage,
-    /// The group of another database that lacks members. The numbers are then about that one.
+    /// Set if this group stops because a group that it depends on lacks members. It names that
+    /// group, and the numbers above are then about that group.
     pub dependency: Option<String>,
 }
 
 impl Finding {
-    /// A finding about one group, without its words.
+    /// Creates a finding about one group. The caller fills in the text and the remedy.
     pub(super) fn about(group: &GroupStanding<'_>, severity: Severity, kind: FindingKind) -> Self {
         Self { group: Some(group.key.to_string()), ..Self::about_cluster(severity, kind) }
     }
@@ -349,7 +358,8 @@ impl Finding {
 }
 
 impl AuditReport {
-    /// Points all commands at one cluster.
+    /// Adds `flags`, such as `--context`, to all commands, so that they run against the right
+    /// cluster.
     pub(crate) fn connect(&mut self, flags: &[String]) {
         let accepted = self.accepted.iter_mut().map(|accepted| &mut accepted.finding);
         let checks = self.groups.iter_mut().filter_map(|group| group.basis.check.as_mut());
@@ -357,7 +367,7 @@ impl AuditReport {
         self.findings.iter_mut().chain(accepted).for_each(|finding| finding.remedy.connect(flags));
     }
 
-    /// Whether a finding says that one domain takes a quorum.
+    /// Whether any finding says that the failure of one domain costs a group its quorum.
     pub fn is_any_lost_by_one_domain(&self) -> bool {
         self.findings.iter().any(|finding| finding.takes_quorum)
     }
@@ -386,7 +396,7 @@ impl Summary {
 }
 
 impl GroupReport {
-    /// With its namespace, and with its part if it has one.
+    /// Returns the group's full name: `namespace/database`, or `namespace/database/part`.
     pub(crate) fn name(&self) -> String {
         let slash = if self.part.is_empty() { "" } else { "/" };
         format!("{}/{}{slash}{}", self.namespace, self.cluster, self.part)
@@ -450,7 +460,8 @@ impl HostPairs {
         let tolerance = group.tolerance as usize;
         let mut hosts: Vec<(NodeIndex, Vec<Unit>)> = group.hosts().units.into_iter().collect();
         hosts.retain(|(_, units)| units.len() <= tolerance);
-        // With the most first, a pair that could do no harm ends a row.
+        // Sort the hosts with the most members first. The inner loop can then stop at the first
+        // pair that has too few members to stop the group.
         hosts.sort_by_key(|(node, units)| (std::cmp::Reverse(units.len()), *node));
         let mut found = Self::default();
         for (place, (one, first)) in hosts.iter().enumerate() {
@@ -471,7 +482,7 @@ impl HostPairs {
 
 impl PrimaryReport {
     fn of(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Self> {
-        // Of a group of masters each is one.
+        // A group of masters, as in a Redis Cluster, has no single primary, so none is reported.
         let mut primaries = group.pods.primaries().filter(|_| !view.snapshot().has_example_nodes());
         let first = primaries.next().filter(|_| group.rule != Rule::MastersMajority)?;
         Some(Self {
@@ -508,7 +519,7 @@ impl ClusterLevel {
     }
 }
 
-/// The rule as files write it.
+/// Returns the name of the rule as presets and policies spell it.
 fn rule_name(rule: Rule) -> &'static str {
     match rule {
         Rule::Majority => "majority",

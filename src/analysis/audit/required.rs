@@ -1,4 +1,4 @@
-//! The rules to add to manifests, whose pods nobody can move.
+//! Advice on the scheduling rules to add to manifests, where no pods exist yet that could be moved.
 //!
 //! Example nodes have zones, but most clusters have none, and a required constraint for zones
 //! leaves all pods pending on nodes without the label. So there, the advice starts with hosts.
@@ -18,24 +18,25 @@ use crate::model::{LabelSelector, Str, all_of};
 use crate::placement::{GroupStanding, HOST, ZONE};
 use crate::snapshot::Member;
 
-/// So many objects are named that need the same change.
+/// The most objects that the advice names if several need the same change.
 const PLACES_SHOWN_MAX: usize = 3;
 
 /// A value for a field in the manifests of a member.
 #[derive(PartialEq)]
 struct Entry {
-    /// The object, or the values of the chart.
+    /// Where the user makes the change: the name of an object, or the values of a Helm release.
     place: String,
     setting: Setting,
     value: Value,
-    /// The value replaces the old one. Otherwise, lists keep their entries.
+    /// Whether `value` replaces the field's old value. Otherwise, it is added to what is there.
     is_switch: bool,
-    /// How many domains the members need, if no two of them may share one.
+    /// If the rule lets no two members share a domain, the number of domains that they then need.
     domains: Option<usize>,
 }
 
 impl Remedies<'_> {
-    /// What guarantees the spread of a group over a level. `spread` is what its rules do now.
+    /// Returns the advice that guarantees a safe spread of the group over `level`. `spread` says
+    /// how firmly the current manifests ensure it at each level.
     pub(super) fn require_spread(
         &self,
         group: &GroupStanding<'_>,
@@ -48,7 +49,9 @@ impl Remedies<'_> {
         let policy = format!("add a PlacementPolicy with mode: Required for {level}");
         let ours = format!("set schedulerName: {OURS} and {policy}");
         let is_ours = spread.get(level) == Some(&Spread::Scheduler);
-        // A requirement of a policy that has a selector names no pods.
+        // A scheduling rule needs labels that select the members, so none is possible if the group
+        // is only some pods of a StatefulSet. A policy's requirement with a selector has `subset`
+        // 0, and is fine.
         let has_rule = !is_ours && group.definition.terms.subset.is_none_or(|named| named == 0);
         let remedy = match has_rule {
             true => self.required_rule(group, level),
@@ -65,7 +68,8 @@ impl Remedies<'_> {
         self.if_nodes_have(level, remedy.reworded(|text| format!("{text}{more}")))
     }
 
-    /// Limits advice about a level of example nodes to the readers who have that level.
+    /// With example nodes, prefixes the advice with a condition such as "only if your nodes have
+    /// zones", because the user's real cluster may lack that level.
     pub(super) fn if_nodes_have(&self, level: &str, remedy: Remedy) -> Remedy {
         if !self.snapshot.gaps.has_example_nodes || level == HOST {
             return remedy;
@@ -74,7 +78,7 @@ impl Remedies<'_> {
     }
 
     fn required_rule(&self, group: &GroupStanding<'_>, level: &str) -> Remedy {
-        // The pods of one owner have one template.
+        // Keep one member for each owner, because the pods of an owner share a template.
         let mut owners = BTreeSet::new();
         let mut members = group.voters();
         members.retain(|it| owners.insert(it.pod.template.owner.as_ref().map(|it| &it.uid)));
@@ -99,14 +103,16 @@ impl Remedies<'_> {
             let needed = words::levels(level, u32::try_from(domains).unwrap_or(u32::MAX));
             text += &format!(". This needs {needed}: with fewer, members stay pending");
         } else if constraints.any(|old| old.is_hard() && *old.topology_key == *level) {
-            // The API server refuses two such constraints.
+            // The new constraint has to replace the old one, because the API server refuses two
+            // with the same topology key and `whenUnsatisfiable`.
             text += &format!(", in place of the constraint for {level} that is there");
         }
         let field = Some(first.setting.field.clone());
         Remedy { field, resource: Some(first.place.clone()), ..text.into() }
     }
 
-    /// None if no field is known that takes a rule which the members can keep.
+    /// Returns the field and value that require this member's spread over `level`. Returns None if
+    /// no such field is known, or if the members could not satisfy the rule.
     fn entry(&self, group: &GroupStanding<'_>, level: &str, member: &Member) -> Option<Entry> {
         let preset = self.preset(group);
         let owners = self.snapshot.groups().owners(&member.pod);
@@ -118,7 +124,8 @@ impl Remedies<'_> {
             true => Target::Release(group.key.cluster.clone()).to_string(),
             false => target.to_string(),
         };
-        // A cluster with too few hosts for a host each can still spread the members evenly.
+        // Require a separate host for each member only if there are enough hosts. Otherwise, the
+        // advice is an even spread.
         let present = group.levels.iter().find(|it| *it.key == *level)?.domains as usize;
         let has_hosts = self.snapshot.gaps.has_example_nodes || present >= group.size as usize;
         let wants_own_hosts = level == HOST && has_hosts;
@@ -150,7 +157,8 @@ impl Remedies<'_> {
         let selector = LabelSelector { match_labels: labels.collect(), ..LabelSelector::default() };
         let selected = self.snapshot.selected(&group.key.namespace, &selector.compile().ok()?);
         let domains = is_apart.then(|| selected.len().max(group.size as usize));
-        // Hosts can be added, but zones cannot.
+        // Do not advise a rule that needs more zones than exist. Users can add hosts, but not
+        // zones.
         (level == HOST || domains.is_none_or(|needed| needed <= present)).then_some(Entry {
             place,
             setting,
@@ -160,7 +168,9 @@ impl Remedies<'_> {
         })
     }
 
-    /// Whether the pods have the rules that the switch replaces, for all members and no others.
+    /// Whether the operator's `switch` for separate hosts would work for this group. The pods must
+    /// still have the operator's default affinity, and it must select all members and no other
+    /// pods.
     fn obeys(&self, group: &GroupStanding<'_>, member: &Member, switch: &HostSwitch) -> bool {
         let terms = &member.pod.template.terms;
         let Some(weight) = switch.weight else {

@@ -46,7 +46,7 @@ pub(super) fn finding(
     })
 }
 
-/// The domain of a level that a volume ties the pod to.
+/// Returns the domain of this level to which a volume ties the pod, if there is one.
 fn home(view: &View<'_>, pod: &PodInfo, level: &LevelDomains) -> Option<Domain> {
     let volumes = view.volumes().shown();
     pod.named_claims().find_map(|name| {

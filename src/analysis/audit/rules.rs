@@ -16,7 +16,7 @@ use crate::placement::{GroupStanding, HOST};
 use crate::snapshot::{Group, Member, PodInfo};
 use crate::steps::{Action, Brief, Step, by_hand};
 
-/// The fields of StatefulSets that nothing else manages.
+/// The fields that the advice changes in a StatefulSet that no operator manages.
 const STATEFUL_SET_SCHEDULER: &str = "spec.template.spec.schedulerName";
 pub(super) const STATEFUL_SET_SPREAD: &str = "spec.template.spec.topologySpreadConstraints";
 pub(super) const STATEFUL_SET_APART: &str = "spec.template.spec.affinity.podAntiAffinity";
@@ -26,17 +26,17 @@ pub(super) struct RuleChange {
     pub remedy: Remedy,
     /// Whether a member stays pending rather than break the rule.
     pub is_hard: bool,
-    /// Whether it mends a rule that the user has written.
+    /// Whether the change corrects a rule that the user has written, instead of adding a new one.
     pub is_correction: bool,
 }
 
 /// How the pods of a group ask to be kept apart over a level.
 enum DeclaredSpread {
     Nothing,
-    /// A scheduler may ignore it.
+    /// The pods have a soft rule, which a scheduler may ignore.
     Preferred,
     Required,
-    /// Its selector matches no other member.
+    /// The pods have a rule, but its selector matches no other member, so it has no effect.
     SelectsNone {
         selector: Selector,
         is_hard: bool,
@@ -97,7 +97,8 @@ impl Remedies<'_> {
         };
         let strengths: &[bool] = match declared {
             DeclaredSpread::Required => &[],
-            // The members are together in spite of it.
+            // The members share a domain in spite of a preferred rule, so only a required one
+            // helps.
             DeclaredSpread::Preferred => &[true],
             DeclaredSpread::Nothing | DeclaredSpread::SelectsNone { .. } => &[false, true],
         };
@@ -105,7 +106,7 @@ impl Remedies<'_> {
         strengths.iter().map(|is_hard| rule(change(*is_hard), *is_hard)).collect()
     }
 
-    /// The change after which no two members share a host.
+    /// Returns the advice to add required anti-affinity, so that no two members share a host.
     pub(super) fn own_hosts(&self, group: &GroupStanding<'_>, member: &Member) -> Remedy {
         let preset = self.preset(group);
         let fields = group.definition.remedy.of(&member.pod.labels);
@@ -114,7 +115,8 @@ impl Remedies<'_> {
         let text = format!("add required anti-affinity for hosts to the {target}{note}");
         let members = labels::for_template(self.snapshot, group, member);
         let labels = &members.labels;
-        // The labels may also select another pod beside a member, which then could not return.
+        // The labels may also select another pod on a member's node. The new rule would then keep
+        // that member from returning to its node after a restart.
         let is_selected = |pod: &&Arc<PodInfo>| {
             pod.key.namespace == group.key.namespace
                 && labels.iter().all(|(key, value)| pod.labels.get(key) == Some(value))
@@ -127,7 +129,8 @@ impl Remedies<'_> {
 
         let terms = json!([members.term(HOST)]);
         let own = target.is_stateful_set().then_some(STATEFUL_SET_APART);
-        // A patch would replace the terms of the user.
+        // Offer no patch if the pods have required anti-affinity terms, because it would replace
+        // them.
         let has_terms = !member.pod.template.terms.required_anti_affinity.is_empty();
         let remedy = match own.or(fields.anti_affinity.as_deref()).filter(|_| !has_terms) {
             Some(field) => {
@@ -146,7 +149,8 @@ impl Remedies<'_> {
         self.restarting(remedy, None, group, target)
     }
 
-    /// Notes which members a change restarts, and waits for that where a command can.
+    /// Completes a remedy that changes the pod template: records which members restart, and adds a
+    /// wait for a StatefulSet. If the restarts would be unsafe, the remedy becomes a manual step.
     fn restarting(
         &self,
         remedy: Remedy,
@@ -157,7 +161,7 @@ impl Remedies<'_> {
         let set = PodKey::new(group.key.namespace.clone(), target.name().clone());
         let mut sets =
             group.pods.voters().filter_map(|member| self.snapshot.rollout_of(&member.pod));
-        // The command would stop the database, so not even a hint has it.
+        // This update strategy would stop the database, so the command is left out, even as a hint.
         if let Some(hazard) = sets.find_map(|set| set.update().hazard()) {
             let text = format!(
                 "first set the StatefulSet to OnDelete, because {hazard}. Then {}, and evict the \
@@ -199,7 +203,8 @@ impl Remedies<'_> {
         remedy.with_steps(steps)
     }
 
-    /// Has any scheduler spread the members over a level. Also returns the change of their spec.
+    /// Returns the advice to add a rule with which any scheduler spreads the members over `level`.
+    /// Also returns the resulting patch of their pod spec, if it is known.
     fn spread(
         &self,
         group: &GroupStanding<'_>,
@@ -234,14 +239,15 @@ impl Remedies<'_> {
             }
         }
         effect += &helm;
-        // A preset can have a value that is hard already.
+        // The preset's value can be a hard constraint even if a soft one was asked for.
         let is_soft = !is_hard && value[0]["whenUnsatisfiable"] != "DoNotSchedule";
         if is_soft {
             let form = if is_constraint { "whenUnsatisfiable: DoNotSchedule" } else { REQUIRED };
             effect += &self.only_preferred(level, form);
         }
 
-        // A patch would replace constraints of the user. The pods may not have them yet.
+        // Check for existing constraints, which a patch would replace. The custom resource is
+        // checked too, because the pods may not have its latest constraints yet.
         let declared = self.spec(member);
         let has_others = declared.is_some_and(|spec| !spec.topology_spread_constraints.is_empty())
             || (member.pod.template.terms.preferred_anti_affinity.is_empty()
@@ -259,7 +265,8 @@ impl Remedies<'_> {
         (changed(target, field, text, command, Some(value)), spec)
     }
 
-    /// The sentences that follow a rule which schedulers may ignore. `hard` is its required form.
+    /// Returns the note that a preferred rule may be ignored, with the stronger alternatives.
+    /// `hard` names the required form of the rule.
     fn only_preferred(&self, level: &str, hard: &str) -> String {
         let word = words::level(level);
         let install = if self.has_leader { "" } else { ", if you install Quorate" };
@@ -270,7 +277,7 @@ impl Remedies<'_> {
         )
     }
 
-    /// How a member's pods ask to be kept apart.
+    /// Returns which spread or anti-affinity rule a member already has for this level.
     fn declared(&self, group: &GroupStanding<'_>, level: &str, member: &Member) -> DeclaredSpread {
         let terms = &member.pod.template.terms;
         let preferred =
@@ -296,7 +303,8 @@ impl Remedies<'_> {
                 }
                 continue;
             }
-            // A selector that fits the member in part, and not as a whole, is a mistake.
+            // If the member satisfies only some requirements of the selector, the selector was
+            // probably meant for the members and has a mistake.
             let labels = &member.pod.labels;
             let mut requirements = selector.requirements().iter();
             let is_meant = requirements.any(|requirement| requirement.matches(labels));
@@ -307,7 +315,7 @@ impl Remedies<'_> {
         found
     }
 
-    /// The field for the name of a scheduler.
+    /// Returns the field of `target` that sets the pods' `schedulerName`, if one is known.
     fn scheduler_field(
         &self,
         group: &GroupStanding<'_>,
@@ -323,7 +331,8 @@ impl Remedies<'_> {
     }
 }
 
-/// What a field of an operator changes in the spec of its pods, if it has the same form there.
+/// Translates a value for an operator's field into a patch of the pod spec. Returns None unless the
+/// field is named like a pod's own field for affinity or spread constraints.
 fn spec_patch(field: &str, value: Value, spec: &api::PodSpec) -> Option<Value> {
     match (field.rsplit('.').next()?, value) {
         ("topologySpreadConstraints", Value::Array(mut all)) => {
@@ -336,8 +345,8 @@ fn spec_patch(field: &str, value: Value, spec: &api::PodSpec) -> Option<Value> {
     }
 }
 
-/// The value for an anti-affinity with the entries that pods have already: a patch replaces the
-/// whole list.
+/// Returns the anti-affinity `value` with the pod's existing preferred terms added, because a merge
+/// patch replaces the whole list.
 fn with_preferred(value: &Value, spec: &api::PodSpec) -> Value {
     let mut value = value.clone();
     let apart = spec.affinity.as_ref().and_then(|affinity| affinity.pod_anti_affinity.as_ref());

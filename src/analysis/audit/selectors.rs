@@ -1,4 +1,4 @@
-//! Rules that should keep the members of a group apart, but select none of them.
+//! Advice for anti-affinity and spread constraints whose selector matches no other member.
 
 use std::collections::BTreeMap;
 
@@ -16,9 +16,10 @@ const REQUIRED: &str = "affinity.podAntiAffinity.requiredDuringSchedulingIgnored
 const PREFERRED: &str = "affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution";
 const SPREAD: &str = "topologySpreadConstraints";
 
-/// Makes the rule with this selector keep the members apart: one of them has its `own` labels, and
-/// they all share some. Without a field, users have to find it themselves. `note` is what to know
-/// about a change of the object. Also returns the change of the members' spec.
+/// Returns the advice to replace the selector `wrong` with one that matches the members, and the
+/// patch of their pod spec. `own` are the labels of one member, and `labels` are those that all
+/// members share. `note` is a warning to append, such as that Helm undoes the change. If the field
+/// to patch is not known, the advice is a manual step.
 pub(super) fn correct(
     spec: Option<&PodSpec>,
     wrong: &Selector,
@@ -49,7 +50,7 @@ pub(super) fn correct(
     (changed(target, &field, text, command, Some(value)), Some(patch))
 }
 
-/// Which label a selector demands that the members do not have.
+/// Returns a clause that says which label the selector demands and the members lack.
 fn mismatch(selector: &Selector, labels: &Labels) -> String {
     let mut demanded = selector.equalities();
     match demanded.find(|(key, value)| labels.get(key) != Some(value)) {
@@ -61,8 +62,8 @@ fn mismatch(selector: &Selector, labels: &Labels) -> String {
     }
 }
 
-/// The field of a pod's spec with this selector, and its value with one that selects all pods with
-/// these labels.
+/// Finds the field of the pod spec that has the selector `wrong`. Returns its path, and its value
+/// with that selector replaced by one for `labels`.
 fn corrected(spec: &PodSpec, wrong: &Selector, labels: &Labels) -> Option<(&'static str, Value)> {
     let labels = labels.iter().map(|(key, value)| (key.clone(), value.clone()));
     let match_labels: BTreeMap<Str, Str> = labels.collect();

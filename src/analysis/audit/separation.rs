@@ -17,11 +17,13 @@ use crate::safety::{Blocker, Crowding, Restriction, groups_of, members_are_up, r
 use crate::snapshot::Member;
 use crate::steps::{Brief, Command, Step, by_hand};
 
-/// No command restarts all members if one of them has such a restriction.
+/// A change that restarts all members becomes a manual step if any member has one of these
+/// restrictions.
 const NO_RESTARTS: [Restriction; 3] =
     [Restriction::Protected, Restriction::Sealed, Restriction::LocalData];
 
-/// More moves are left to `quorate plan`, so that one large database does not hold up the map.
+/// The most moves that the audit works out for one database. If more are needed, it refers to
+/// `quorate plan`, so that one large database does not slow down the whole report.
 const MOVES_MAX: u32 = 8;
 
 pub(super) struct Separation<'s, 'a> {
@@ -53,7 +55,8 @@ impl<'s> Separation<'s, '_> {
         }
 
         let rules = self.remedies.rules(self.group, &self.level.key, first);
-        // A restart must not move a member that a budget holds back.
+        // A rule is enough if the restarts that it causes improve the placement. The member must
+        // also be free to move, because such restarts bypass PodDisruptionBudgets.
         let is_enough = |rule: &&RuleChange| {
             self.replay.may_move_today(&first.pod, false).is_ok()
                 && self.replay.run(&start, &rule.remedy.steps).is_ok_and(|end| self.helps(&end))
@@ -90,7 +93,8 @@ impl<'s> Separation<'s, '_> {
             is_automatic &= procedure.is_automatic();
         }
 
-        // The restarts after a rule must not undo the moves.
+        // Adding a rule restarts the members. Accept only a rule whose restarts do not undo the
+        // moves.
         let exposure = |progress: &Progress| self.replay.exposure(progress, &self.group.key);
         let holds = |rule: &RuleChange| {
             self.replay
@@ -100,8 +104,9 @@ impl<'s> Separation<'s, '_> {
         let rule = self.rack_rule(end, first).or_else(|| rules.into_iter().find(holds));
         let Some(RuleChange { remedy, is_hard, .. }) = rule else { return steps.into() };
 
-        // A hard rule would strand a member that nobody has moved, and no command can check
-        // members whose names are not known yet.
+        // If a person has to make some moves, the rule may have to be manual too: a hard rule would
+        // leave an unmoved member pending, and no command can check pods whose new names are
+        // unknown.
         if is_automatic || (!is_hard && moves.iter().all(Procedure::keeps_name)) {
             return self.with_rule(steps, remedy);
         }
@@ -145,7 +150,8 @@ impl<'s> Separation<'s, '_> {
         Some(RuleChange { remedy, is_hard: true, is_correction: false })
     }
 
-    /// The moves that pass the replay, and the cluster after them.
+    /// Searches for moves, and checks that they are safe. Returns them with the resulting cluster
+    /// state.
     fn moves(&self) -> Result<(Vec<Procedure<'s>>, Progress), Obstacle> {
         let Self { remedies, replay, group, .. } = *self;
         let keys = std::slice::from_ref(&group.key);

@@ -1,4 +1,4 @@
-//! How many members, nodes or copies a database needs, and what lets go of a member during a drain.
+//! Advice on how many members, nodes or copies a database needs, and on budgets that block drains.
 
 use serde_json::{Value, json};
 
@@ -13,11 +13,12 @@ use crate::groups::Rule;
 use crate::placement::{GroupStanding, HOST, UnitKind};
 use crate::plugins::node_needs::selected_labels;
 
-/// The field of StatefulSets that nothing else manages.
+/// The field for the number of members in a StatefulSet that no operator manages.
 const STATEFUL_SET_REPLICAS: &str = "spec.replicas";
 
 impl Remedy {
-    /// Says which of several options the command is.
+    /// Appends a sentence such as "The command sets spec.members to 5". The text may offer several
+    /// options, and the reader has to know which one the command carries out.
     pub(super) fn naming_command(self) -> Self {
         let values = self.change.as_ref().map_or(&[][..], |change| &change.values);
         let commands = self.steps.iter().flat_map(|step| &step.commands);
@@ -30,8 +31,9 @@ impl Remedy {
 }
 
 impl Remedies<'_> {
-    /// How each node gets at most so many pods of a budget, as it lets no more go. `most` is how
-    /// many a node has now, and `is_safe` whether all databases can lose these at once.
+    /// Returns the advice to run at most `allowed` pods of a budget on each node, which is as many
+    /// as the budget lets be down. `most` is the highest number on a node now. If all databases can
+    /// lose that many at once (`is_safe`), the advice also offers to loosen the budget.
     pub(super) fn spread_out(
         &self,
         budget: &AuditedBudget<'_>,
@@ -62,7 +64,8 @@ impl Remedies<'_> {
         text.into()
     }
 
-    /// What would have to be there for a level that no placement can keep.
+    /// Returns the advice for a level with too few `domains` for any safe placement: add domains,
+    /// or change the number of members or the way the database places its copies.
     pub(super) fn feasible(&self, group: &GroupStanding<'_>, level: &str, domains: u32) -> Remedy {
         let size = group.units.size;
         let is_aware = group.pods.apart_by(&group.definition).is_some_and(|own| **own == *level);
@@ -86,7 +89,8 @@ impl Remedies<'_> {
             _ if spread < size => format!("{spread} copies need"),
             UnitKind::Voters => format!("{size} members need"),
             UnitKind::Racks => format!("{size} racks need"),
-            // Its coordinators may need more hosts than its copies.
+            // Do not name a number of copies, because the database's coordinators may need more
+            // hosts.
             UnitKind::Hosts => "the database needs".to_owned(),
         };
         let domains_needed = words::levels(level, needed);
@@ -123,7 +127,8 @@ impl Remedies<'_> {
         self.resized(group, &run.join(" or "), *most).reworded(|text| format!("{nodes}, or {text}"))
     }
 
-    /// ` with pool=db`, if all members select the same labels. Racks select a zone each.
+    /// Returns a phrase such as ` with pool=db` if all members select the same node labels. It is
+    /// empty if they differ, as when each rack selects its own zone.
     fn with_labels(&self, group: &GroupStanding<'_>) -> String {
         let pods = group.pods.voters().filter_map(|member| self.pods.get(&member.pod.uid));
         let mut all = pods.map(|pod| selected_labels(&pod.spec));
@@ -131,7 +136,8 @@ impl Remedies<'_> {
         shared.map_or_else(String::new, |labels| format!(" with {}", labels.join(" and ")))
     }
 
-    /// The sizes next to its own with which the group would survive the loss of any one domain.
+    /// Tries one member fewer and one more. Returns the sizes with which the group, spread over
+    /// this many `domains`, would survive the loss of any one domain.
     fn fitting_sizes(&self, group: &GroupStanding<'_>, domains: u32) -> Vec<u32> {
         let size = group.size;
         let rule = group.rule;
@@ -145,7 +151,7 @@ impl Remedies<'_> {
         below.into_iter().chain([size + 1]).filter(fits).collect()
     }
 
-    /// How a group gets to tolerate a loss.
+    /// Returns the advice for a group that can lose no member, such as to run three members.
     pub(super) fn tolerate(&self, group: &GroupStanding<'_>) -> Remedy {
         if let Some(advice) = group.definition.terms.advice {
             return advice.to_owned().into();
@@ -161,7 +167,7 @@ impl Remedies<'_> {
         }
     }
 
-    /// What makes a budget allow evictions that allows none.
+    /// Returns the advice for a PodDisruptionBudget that allows no eviction at all.
     pub(super) fn allow_eviction(
         &self,
         budget: &AuditedBudget<'_>,
@@ -179,7 +185,8 @@ impl Remedies<'_> {
         }
         let others = budget.pods().saturating_sub(1);
         let (field, value) = if budget.is_uncountable() || budget.lacks_replicas {
-            // The controller then asks no owner how many pods there should be.
+            // With a number in `minAvailable`, Kubernetes does not need the replica count of the
+            // pods' owner.
             ("minAvailable", others)
         } else {
             ("maxUnavailable", 1)
@@ -209,7 +216,8 @@ impl Remedies<'_> {
         let GroupObject { fields, target, .. } = self.object(group);
         let more = (group.size == 1).then(|| self.tolerate(group));
         let Some(owned) = &fields.budget else {
-            // More members alone would leave the budget as it is.
+            // No operator manages this budget, so adding members would not change it. It must be
+            // edited.
             let Some(more) = more else { return own() };
             return own().reworded(|text| {
                 format!(
@@ -232,8 +240,8 @@ impl Remedies<'_> {
         }
     }
 
-    /// Whether one field can set the number of members: the operator moves the data, all copies
-    /// keep a place, and every member that stays is up.
+    /// Whether changing one field safely resizes the database to `size` members: the operator moves
+    /// the data, enough members remain for all copies, and all remaining members are up.
     pub(super) fn can_resize(&self, group: &GroupStanding<'_>, size: u32) -> bool {
         let GroupObject { fields, target, .. } = self.object(group);
         let copies = if let Rule::Copies { factor, .. } = group.rule { factor } else { 1 };
@@ -246,7 +254,8 @@ impl Remedies<'_> {
             && group.serves().is_yes()
     }
 
-    /// Another number of members: `sizes` says which would do, `size` is the one of the command.
+    /// Returns the advice to change the number of members. `sizes` lists the options for the text,
+    /// such as "3 or 5", and `size` is the number that the command sets.
     pub(super) fn resized(&self, group: &GroupStanding<'_>, sizes: &str, size: u32) -> Remedy {
         let GroupObject { fields, target, chart } = self.object(group);
         let text = format!("run {sizes} members");
@@ -271,7 +280,8 @@ impl Remedies<'_> {
             return changed(&target, &field, text, None, None);
         }
 
-        // Several objects share the members, or the field leaves some out.
+        // The command cannot simply set `size`. The members may be split over several objects,
+        // which a person then has to edit. And the field may not count `plus` of the members.
         let preset = self.preset(group);
         let is_changed =
             |one| Target::of(self.snapshot, group, preset, fields, Some(one)) == target;

@@ -1,4 +1,4 @@
-//! Tests of the audit: small clusters, and what is said of them.
+//! Tests of the audit's findings on small clusters.
 
 use super::*;
 use crate::api::{self, Objects};
@@ -319,7 +319,8 @@ fn volumes_that_pin_voters_into_a_deadly_domain_are_told() {
         let report = report(&objects);
         let (_, text, remedy) = told(&report, FindingKind::QuorumInDomain)[0];
         assert_eq!(text.contains("; volumes keep books-1 and books-2 in zone b"), pins, "{text}");
-        // To delete a pod that comes back to the same place would help nobody.
+        // If its volume ties the pod to the zone, the advice must not evict it: it would only come
+        // back.
         assert_eq!(remedy.contains("evict pod books-2"), !pins, "{remedy}");
     };
     check("b", true);
@@ -420,11 +421,13 @@ fn nodes_are_not_cordoned_if_the_operator_would_replace_members_then() {
     let together = moved(recorded.to_owned(), "node-b3", "node-a1");
     let together = moved(together, "node-c3", "node-a3");
     let mut objects = api::decode(&together, api::Format::guess(&together)).unwrap();
-    // The members can go to any node. The recording has no volumes, and its nodes have no room.
+    // Let the members fit on any node. The recorded cluster lacks its volumes, and its nodes have
+    // no free resources, so drop the pods' volumes and give the nodes room.
     objects.pods.iter_mut().for_each(|pod| pod.spec.volumes.clear());
     let room = node("").allocatable(&[("cpu", "8"), ("memory", "8Gi"), ("pods", "9")]).build();
     objects.nodes.iter_mut().for_each(|node| node.status = room.status.clone());
-    // The operator does not give members a new scheduler, so that Quorate changes nothing.
+    // Quorate runs, but that does not change the advice: this operator cannot give existing members
+    // another scheduler.
     let quorate = pod("quorate").labels(&[("app.kubernetes.io/name", "quorate")]).on("node-b1");
     objects.pods.push(quorate.phase("Running").build());
     let report = report_by(&built_in().unwrap(), &objects, "{}", &[]).unwrap();

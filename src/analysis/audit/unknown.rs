@@ -1,4 +1,5 @@
-//! Pods that keep data and belong to no known group: nothing is said about them.
+//! Lists the pods that have persistent volumes but belong to no known database. The audit cannot
+//! judge them.
 
 use std::collections::{BTreeMap, BTreeSet};
 

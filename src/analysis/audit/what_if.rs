@@ -1,4 +1,4 @@
-//! The question of an audit, asked about a drain of given nodes.
+//! Answers `what-if drain`: simulates the drain of given nodes, with the same input as an audit.
 
 use super::AuditQuestion;
 use super::losses::LossError;
@@ -12,13 +12,13 @@ use crate::model::Str;
 use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
 use crate::snapshot::{NodeIndex, Snapshot, View};
 
-/// Plays a drain through. The names have to be those of nodes.
+/// Simulates the drain of these nodes. Fails if a name is not that of a node in the cluster.
 pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport, LossError> {
     drain_with(question, None, nodes, None)
 }
 
-/// `quorate` replaces the default profile of Quorate. A `copy` of the snapshot speeds up a drain of
-/// many nodes.
+/// Like [`drain`], with two options. `quorate` replaces Quorate's default profile. `copy` is a
+/// second snapshot of the cluster, which speeds up a drain of many nodes.
 pub(crate) fn drain_with(
     question: &AuditQuestion<'_>,
     quorate: Option<&Framework>,
@@ -30,7 +30,7 @@ pub(crate) fn drain_with(
     let domains = FailureDomains::of(view, question.topology);
     let replay = Replay::new(view, question.framework, question.pods).with_domains(&domains);
     let topology = TopologyMemo::new(question.topology.clone());
-    // The drain does not stop at a namespace.
+    // Check the databases of all namespaces, because a drain evicts pods of all of them.
     let standing = ClusterStanding::of_namespace(view, &domains, None);
     let budgets = BudgetIndex::new(question.budgets.unwrap_or_default(), view);
     let drains = Drains {

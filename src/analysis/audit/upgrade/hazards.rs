@@ -1,4 +1,4 @@
-//! What today's cluster shows about an upgrade, in whatever order it runs.
+//! Finds the risks of a node upgrade that do not depend on the order of the drains.
 
 use super::super::empty_dirs;
 use super::super::evictions::{Weakness, weakness};
@@ -75,7 +75,8 @@ impl Upgrade<'_> {
                     "it has no PodDisruptionBudget".to_owned(),
                     "create one with maxUnavailable: 1, or let its operator create one",
                 ),
-                // Operators change their budgets while members are down.
+                // Report a loose budget only if all members are up, because operators change their
+                // budgets while members are down.
                 Some(Weakness::TooLoose { at_once, names }) if group.availability.lost == 0 => (
                     format!("{at_once} members may go at once under {}", words::names(&names)),
                     "change its PodDisruptionBudgets, so that they let only one member go",
@@ -89,7 +90,9 @@ impl Upgrade<'_> {
         report
     }
 
-    /// A member gets its data back from its siblings, and a single Redis is mostly a cache.
+    /// Reports the databases that keep their data in `emptyDir` volumes. Only a database with a
+    /// single member counts as losing data, because other members restore it. A single Redis does
+    /// not count either, because it is usually a cache.
     fn add_empty_dirs(
         &self,
         nodes: &NodeSet,
@@ -130,8 +133,9 @@ impl Upgrade<'_> {
                     .filter(|claim| pod.named_claims().any(|name| *name == claim.key.name))
                     .filter_map(|claim| volumes.volume(&claim.volume));
                 let database = view.memberships(pod).first().map(|it| it.key.to_string());
-                // Beside a claim, a hostPath mostly has logs, sockets or the time zone. The tool
-                // itself replaces the static pods of the control plane's etcd.
+                // A hostPath counts as data only if the pod has no claim. Otherwise, it usually
+                // holds logs, sockets or the time zone. Static pods, such as the control plane's
+                // etcd, are skipped because the upgrade tool replaces them itself.
                 let is_on_host = pod.template.mobility.has_host_path && !pod.has_claims();
                 if own.any(|volume| volume.is_host_path || !volume.is_reached_from(&labels))
                     || (is_on_host && database.is_some() && !pod.is_of("Node"))
@@ -140,7 +144,8 @@ impl Upgrade<'_> {
                 }
             }
         }
-        // A database that sleeps has claims, but no pods. An ephemeral claim ends with its pod.
+        // Also check local volumes that no pod uses, as for a database that is scaled to zero. Skip
+        // the claims of ephemeral volumes, which are deleted with their pods.
         let claims = self.objects.persistent_volume_claims.iter().map(|claim| &claim.metadata);
         for meta in claims.filter(|it| it.controller().is_none_or(|owner| owner.kind != "Pod")) {
             let key = meta.key();
@@ -154,8 +159,9 @@ impl Upgrade<'_> {
     }
 }
 
-/// Whether a moment without the group is a fault. A pooler has no data and is back in seconds, and
-/// the pods of RabbitMQ's operator wait for each other in a hook.
+/// Whether a short outage of this group during an upgrade is reported as an obstacle. It is not for
+/// a group that can lose no member, for a pooler, which has no data and is back in seconds, or for
+/// RabbitMQ's operator, whose pods wait for each other in a hook.
 pub(super) fn must_serve(group: &GroupStanding<'_>) -> bool {
     group.is_tolerant() && !group.key.part.starts_with("pooler") && group.key.preset != "rabbitmq"
 }

@@ -27,11 +27,13 @@ use crate::framework::Framework;
 use crate::model::Str;
 use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
 
-/// Four nodes have this many orders.
+/// How many orders of the nodes are simulated by default. Four nodes can be ordered in 24 ways.
 const ORDERS_MIN: u64 = 24;
-/// The same while pods lack room and no order has hung: chance then decides which pod waits.
+/// How many orders are simulated if pods have lacked room but no drain has hung yet. Chance then
+/// decides which pod stays pending, so more orders are needed to find a hang.
 const ORDERS_MAX: u64 = 128;
-/// No further order starts after so many pods were copied or scheduled, which takes seconds.
+/// No further order is simulated once this many pods have been copied or scheduled. That much work
+/// takes a few seconds.
 const WORK_MAX: usize = 30_000;
 
 /// The upgrade that a user asks about.
@@ -39,12 +41,14 @@ pub(crate) struct Upgrade<'a> {
     pub question: &'a AuditQuestion<'a>,
     pub objects: &'a Objects,
     pub quorate: &'a Framework,
-    /// Each node gets a successor before its drain, and does not return.
+    /// Whether nodes are replaced: a new node is added before each drain, and the old one is
+    /// deleted.
     pub replace: bool,
 }
 
 impl Upgrade<'_> {
-    /// The first order is that of `names`.
+    /// Simulates the upgrade of the named nodes, first in the order of `names` and then in random
+    /// orders.
     pub(crate) fn forecast(&self, names: &[Str]) -> Result<UpgradeReport, LossError> {
         let AuditQuestion { view, framework, pods, topology, accepted, .. } = *self.question;
         let nodes = nodes_named(view, names)?;

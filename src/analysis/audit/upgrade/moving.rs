@@ -1,4 +1,5 @@
-//! The copy of a cluster in which pods stay where a drain has put them.
+//! The copy of the cluster in which an upgrade is simulated. Pods that one drain has moved stay on
+//! their new nodes for the next drain.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,15 +15,15 @@ use crate::model::{Labels, PodKey, Str};
 use crate::placement::{Health, Promoters};
 use crate::snapshot::{Member, NodeIndex, NodeSet, Overlay, PodInfo, Snapshot};
 
-/// One order of an upgrade.
+/// The state of one simulated upgrade, which drains the nodes in one particular order.
 pub(super) struct Rollout<'a> {
     pub upgrade: &'a Upgrade<'a>,
-    /// The present cluster, whose controllers create all new pods.
+    /// The cluster before the upgrade. Its controllers provide the replacements for evicted pods.
     pub today: Scheduling<'a>,
     pub has_guard: bool,
     pub seed: u64,
     pub cluster: Snapshot,
-    /// The pods that need a node, as they were on their last one.
+    /// The pods that have no node at the moment, each as it was on its last node.
     pub absent: BTreeMap<PodKey, Arc<PodInfo>>,
     pub placements: usize,
     pub has_lacked_room: bool,
@@ -56,7 +57,8 @@ impl<'a> Rollout<'a> {
         }
     }
 
-    /// Schedules the pods without a node. Quorate holds the old place of each of its members.
+    /// Schedules the pods that have no node. Quorate's pods with claims go first, because Quorate
+    /// reserves their old room for them.
     pub(super) fn settle(&mut self, report: &mut UpgradeReport) {
         if self.absent.is_empty() {
             return;
@@ -95,7 +97,8 @@ impl<'a> Rollout<'a> {
         }
     }
 
-    /// Stores the next pod of a name, as healthy as today's. Without a node, it is pending.
+    /// Stores the replacement of the pod `key` on `node`, with the status that the pod has before
+    /// the upgrade. If `node` is empty, the replacement is pending.
     fn write(&mut self, key: &PodKey, labels: &Labels, node: &str) {
         let controllers = self.today.controllers;
         let Some((old, mut new)) = controllers.declared(key).zip(controllers.next_pod(key)) else {
@@ -109,8 +112,9 @@ impl<'a> Rollout<'a> {
         self.cluster.apply(Change::upsert(new).into());
     }
 
-    /// Lets operators move their primaries off a cordoned node. An old primary takes the role of
-    /// its heir, and so the budget of the replicas. Returns the old primaries.
+    /// Simulates the switchovers with which operators move primaries off a cordoned node. The old
+    /// and the new primary swap their role labels, so the replicas' budget then covers the old one.
+    /// Returns the names of the old primaries.
     pub(super) fn switch_over(&mut self, node: NodeIndex) -> Vec<String> {
         let view = &self.cluster.view();
         let is_cordoned =
@@ -143,7 +147,8 @@ impl<'a> Rollout<'a> {
         pairs.iter().map(|(primary, ..)| primary.key.to_string()).collect()
     }
 
-    /// Adds a healthy copy of a node, with the pods that each node has.
+    /// Adds a healthy copy of the node `old`, with copies of its per-node pods such as DaemonSet
+    /// pods.
     pub(super) fn add_successor(&mut self, old: NodeIndex) -> Option<()> {
         let api::Objects { nodes, csi_nodes, .. } = self.upgrade.objects;
         let name = self.cluster.nodes().name(old).clone();
@@ -160,7 +165,8 @@ impl<'a> Rollout<'a> {
         self.cluster.apply(Change::upsert(node).into());
         for pod in self.pods_on(old).iter().filter(|pod| belongs_to_node(pod)) {
             let uid = format!("{} (new)", pod.uid).into();
-            // Longhorn gives the new node a budget of its own.
+            // Drop the labels of Longhorn's instance manager, so that the old node's budget does
+            // not select the copy. Longhorn gives each node its own budget.
             let labels = if longhorn::is_instance_manager(pod) {
                 Labels::default()
             } else {
@@ -171,7 +177,7 @@ impl<'a> Rollout<'a> {
         Some(())
     }
 
-    /// Deletes a drained node. Pods that tolerate its cordon may have returned to it.
+    /// Deletes a drained node, and any pods that are on it again because they tolerate its cordon.
     pub(super) fn remove(&mut self, node: NodeIndex) {
         let pods = self.pods_on(node);
         self.apply(&Overlay::without(&pods));
@@ -184,7 +190,8 @@ impl<'a> Rollout<'a> {
     }
 }
 
-/// Whether a pod comes back with its node. OpenShift's operators create their guard pods again.
+/// Whether a pod exists once per node and comes back with that node, as a DaemonSet's pod does.
+/// This includes OpenShift's guard pods, which its operators create again.
 pub(super) fn belongs_to_node(pod: &PodInfo) -> bool {
     let is_guard = pod.key.namespace.starts_with("openshift-")
         && pod.labels.get("app").is_some_and(|it| it == "guard");

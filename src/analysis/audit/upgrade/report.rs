@@ -14,7 +14,7 @@ pub(crate) struct UpgradeReport {
     pub nodes: usize,
     pub replace: bool,
     pub orders: u64,
-    /// A limit on work has left out further orders.
+    /// Whether a work limit has ended the simulation before all planned orders were tried.
     pub orders_limited: bool,
     pub obstacles: Vec<Obstacle>,
     /// The databases and poolers that are down until their pods run again.
@@ -23,16 +23,19 @@ pub(crate) struct UpgradeReport {
     pub wiped: BTreeSet<String>,
     pub deleted_pods: BTreeSet<String>,
     pub pending_pods: BTreeSet<String>,
-    /// The databases that serve by their rule, each with a missing fact that the rule rests on.
+    /// The databases that keep serving according to their quorum rule, although a fact behind that
+    /// rule is unknown. The value names that fact.
     pub unknown: BTreeMap<String, String>,
     pub unknown_returns: BTreeMap<String, String>,
-    /// The databases of manifests whose operators may create budgets that are not known.
+    /// The databases from manifests whose operators may create PodDisruptionBudgets that Quorate
+    /// does not know.
     pub unknown_budgets: BTreeSet<String>,
-    /// Those of the nodes that are cordoned today.
+    /// The nodes to upgrade that are cordoned already.
     pub cordoned: BTreeSet<Str>,
-    /// The platform of the nodes, if it replaces them.
+    /// The name of the nodes' platform, such as GKE, if its upgrades replace the machines.
     pub replacing_platform: Option<&'static str>,
-    /// The drains of the first order that hangs, or else of the first order.
+    /// The drains of the first simulated order in which the upgrade hangs. If it never hangs, they
+    /// are those of the first order.
     pub steps: Vec<DrainedNode>,
 }
 
@@ -48,18 +51,19 @@ pub(crate) enum Ending {
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Obstacle {
     pub kind: Kind,
-    /// A database, a budget, a pod or a node.
+    /// The name of the database, budget, pod or node that the obstacle is about.
     pub object: String,
     pub database: Option<String>,
     pub because: String,
     pub remedy: String,
-    /// The drains that lead to it. Empty if no order matters.
+    /// The nodes whose drains, in this order, lead to the obstacle. Empty if the order does not
+    /// matter.
     pub order: Vec<Str>,
-    /// Why a user has accepted it.
+    /// The reason why a user has accepted this obstacle, if one has.
     pub accepted: Option<Str>,
 }
 
-/// The worst first.
+/// The kinds of obstacles to an upgrade, the worst first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Kind {
@@ -96,7 +100,8 @@ impl UpgradeReport {
         self.obstacles.iter().any(|it| it.kind.is_of_drain() == is_of_drain && it.object == object)
     }
 
-    /// Keeps the first obstacle of each object, because later ones mostly follow from it.
+    /// Adds an obstacle, unless the same object already has one of this sort (blocking a drain, or
+    /// harming a database). Later obstacles usually follow from the first.
     pub(super) fn add(&mut self, obstacle: Obstacle, order: &[Str]) {
         if !self.has(obstacle.kind.is_of_drain(), &obstacle.object) {
             self.obstacles.push(Obstacle { order: order.to_vec(), ..obstacle });

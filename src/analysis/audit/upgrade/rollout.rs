@@ -1,4 +1,4 @@
-//! Plays the drains of one order, and reports what they meet.
+//! Simulates the drains of an upgrade in one order of the nodes, and reports their obstacles.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,17 +19,20 @@ use crate::model::Str;
 use crate::placement::GroupStanding;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
-/// How long a node is assumed to be away, as in a timeline.
+/// How long a node is assumed to be down for its upgrade. The simulator's timelines assume the
+/// same.
 const REBOOT_SECONDS: u64 = 600;
 const MAKE_ROOM: &str = "add a node that can take these pods before the upgrade";
 
 impl Rollout<'_> {
-    /// A drain that hangs gives up, so that the obstacles of the later nodes are found too.
+    /// Drains the nodes in this order. If a drain hangs, the simulation goes on to the next node,
+    /// so that the obstacles of later nodes are found too.
     pub(super) fn play(&mut self, order: &[Str], report: &mut UpgradeReport) -> Vec<DrainedNode> {
         let mut steps = Vec::new();
         for (done, name) in order.iter().enumerate() {
             let Some(node) = self.cluster.nodes().find(name) else { continue };
-            // Each drain has its own chance, except in the first order, whose seed is 0.
+            // Derive a new seed for each drain. The seed 0 of the first order stays 0, which means
+            // no chance.
             self.seed = self.seed.wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(32);
             if self.upgrade.replace {
                 self.add_successor(node);
@@ -70,7 +73,8 @@ impl Rollout<'_> {
         steps
     }
 
-    /// Judges only the databases of `pods`, because all would take too long in a large cluster.
+    /// Simulates the drain of one node, and reports its obstacles. Only the databases of `pods` are
+    /// checked, because checking all would take too long in a large cluster.
     fn drain(
         &self,
         node: NodeIndex,
@@ -91,7 +95,8 @@ impl Rollout<'_> {
         let variation = Variation { seed: self.seed, reboot_seconds, ..Variation::default() };
         let mut outcome = Course::play(&drains, &[node], &variation, None);
 
-        // The same seed gives the same victims, so one more course judges their databases too.
+        // If the drain has preempted members of other databases, simulate it again and check those
+        // databases too. The same seed preempts the same pods.
         let left = outcome.changes.removed.iter().filter_map(|uid| self.cluster.pod(uid));
         let victims: Vec<_> =
             left.filter(|it| pods.iter().all(|pod| pod.uid != it.uid)).cloned().collect();
@@ -119,7 +124,8 @@ impl Rollout<'_> {
         outcome
     }
 
-    /// The audit has the remedy, unless an earlier drain is the cause.
+    /// Describes a blocked drain as an obstacle. The remedy is the one that the audit gives, unless
+    /// an earlier drain of this upgrade has caused the block.
     fn explain(
         &self,
         drain: &Drain,
@@ -164,7 +170,7 @@ impl Rollout<'_> {
         obstacle
     }
 
-    /// The pods that have a node today, and none in this order.
+    /// Returns the pods that had a node before the upgrade, and have none now.
     fn homeless(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
         self.absent.values().filter(|pod| self.today.view.snapshot().pod(&pod.uid).is_some())
     }
