@@ -20,7 +20,7 @@ use crate::plugins::usable::usable_nodes;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 use crate::steps::{Action, Step};
 
-/// So many changes are shown.
+/// The most changes that an explanation suggests.
 const CHANGES_MAX: usize = 10;
 
 /// What a change does to the cluster, the least destructive first.
@@ -29,9 +29,11 @@ enum Impact {
     Wait,
     Command,
     PendingPod,
-    /// An update goes on or is taken back, and no healthy member restarts for it.
+    /// A rolling update is continued or rolled back, and no healthy member restarts because of
+    /// that.
     Update,
-    /// Nothing stops: a person looks for room on a node.
+    /// The advice only asks a person to look for pods that can leave a node. It stops nothing
+    /// itself.
     Search,
     NewNode,
     OtherPods,
@@ -63,8 +65,8 @@ impl Impact {
     }
 }
 
-/// How to remove the gate of a pod that also fits on no node. Nothing else helps before that, and
-/// the controller behind the gate may be about to make room.
+/// For a pod that has a scheduling gate and also fits on no node, returns the advice to remove the
+/// gate. No other change helps before that, and the gate's controller may be about to make room.
 pub(super) fn ungate(
     question: &ExplainQuestion<'_>,
     Attempt { pod, verdicts, .. }: &Attempt,
@@ -88,7 +90,8 @@ pub(super) fn unblock(
     let is_named = !found.is_empty();
     let is_taken = volumes::is_place_taken(question, pod, verdicts);
     let home = located(question.view, pod).map(|it| it.nodes).find(|nodes| !nodes.is_empty());
-    // The plugin that finds the safest nodes full. Its new node comes before any other.
+    // The plugin that has found the safest nodes full. Its advice to add a node is sorted before
+    // other advice to add a node.
     let mut full = None;
 
     for (position, verdict) in verdicts.iter().enumerate() {
@@ -122,7 +125,8 @@ pub(super) fn unblock(
         let tried = proposals.into_iter().filter_map(|it| tried(question, pod, verdict, it, copy));
         found.extend(tried.map(|it| (it.advice.effort, suggestion(question, pod, verdict, it))));
     }
-    // To repair the node of the volume comes before giving up the data.
+    // If nothing was found, or only advice that gives up the data, also name the node that is
+    // closest to fitting. Repairing the node of a volume is better than losing the volume.
     let is_barred = home.as_ref().is_some_and(|home| have_several_causes(home, verdicts));
     if found.iter().all(|(effort, _)| is_barred && *effort == Effort::Volume) {
         let effort = if home.is_some() { Effort::Node } else { Effort::Unknown };
@@ -138,7 +142,8 @@ pub(super) fn unblock(
     found.extend(feasible.is_empty().then(|| narrower(question, pod)).flatten());
     let order = |(impact, change): &(Impact, SuggestedChange)| {
         let is_safest = *impact == Impact::NewNode && full == Some(&change.plugin);
-        // What refuses the pod beside its volume comes before another node there.
+        // If the pod has a volume, advice that clears the existing nodes near that volume comes
+        // before the advice to add another node there.
         let is_detour = home.is_some() && change.plugin == "VolumeBinding";
         (*impact, !is_safest, Reverse(change.nodes), is_detour, change.change.clone())
     };
@@ -163,7 +168,8 @@ fn narrower(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Impact, Su
     Some((if restarts_others { Impact::Members } else { Impact::PendingPod }, change))
 }
 
-/// What is left of a proposal, if the node that it asks for would not help.
+/// Tests a proposal to add a node on a copy of the cluster. If the pod would not fit on the new
+/// node, returns the proposal with its fallback text, or None if it has no fallback.
 fn tried(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -179,7 +185,8 @@ fn tried(
     Some(proposal)
 }
 
-/// No command adds a node. If moving a pod removes the same cause, the first change offers both.
+/// If the first change is to add a node, and moving a pod would remove the same cause, merges the
+/// two into one change. It then has commands, which adding a node does not.
 fn join_alternatives(found: &mut Vec<(Impact, SuggestedChange)>) {
     let Some((Impact::NewNode, first)) = found.first() else { return };
     let moving = found
@@ -193,8 +200,9 @@ fn join_alternatives(found: &mut Vec<(Impact, SuggestedChange)>) {
     }
 }
 
-/// Advice for a member that finds all nodes full. Room beside another member would leave its
-/// database unsafe. None if the nodes are equally safe.
+/// For a member that finds all nodes full, proposes to make room only on the safest nodes, because
+/// room next to another member would leave the database unsafe. Returns None if all nodes are
+/// equally safe.
 fn safest_room(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -231,7 +239,7 @@ fn safest_room(
     Some(found)
 }
 
-/// A warning if a cordoned node would be safer for a member than this one.
+/// Returns a warning if a cordoned node would be safer for the member than `node`.
 fn safer_if_uncordoned(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -244,7 +252,8 @@ fn safer_if_uncordoned(
     Some("the database is less safe there than on a cordoned node, so the pod may wait".into())
 }
 
-/// Asks a plugin about the nodes that only it rejects.
+/// Asks the plugin of `verdict` which changes would let the pod onto `nodes`, the nodes that only
+/// this plugin rejects.
 fn proposals(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -330,7 +339,8 @@ fn suggestion(
     SuggestedChange { warning, ..change }
 }
 
-/// A warning if a change opens fewer nodes than the database has members without a node.
+/// Returns a warning if a change makes fewer nodes usable than the database has members without a
+/// node, so that those members would have to share nodes.
 fn crowding(question: &ExplainQuestion<'_>, pod: &PodInfo, nodes: usize) -> Option<String> {
     let view = question.view;
     let membership = view.memberships(pod).into_iter().find(|membership| membership.voter)?;
@@ -348,7 +358,8 @@ fn crowding(question: &ExplainQuestion<'_>, pod: &PodInfo, nodes: usize) -> Opti
     })
 }
 
-/// Where no single change is enough: the node that the fewest plugins refuse.
+/// The fallback if no single change is enough: lists all that is wrong with the node that the
+/// fewest plugins refuse.
 fn closest(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

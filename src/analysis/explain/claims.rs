@@ -1,4 +1,5 @@
-//! Claims that no node can help: they do not exist, or nothing creates their volume.
+//! Explains pods that no node can run because of a claim: the claim does not exist, is being
+//! deleted, or gets no volume.
 
 use serde_json::json;
 
@@ -15,12 +16,13 @@ use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{PodInfo, View};
 use crate::steps::{Command, Step};
 
-/// So many names of classes are listed.
+/// The most StorageClasses that a message names.
 const CLASSES_NAMED_MAX: usize = 4;
-/// The size of a new claim if nothing shows a better one.
+/// The size to suggest for a new claim if no free volume indicates a better one.
 const SIZE: &str = "10Gi";
 
-/// What is wrong with the first such claim of the pod.
+/// Finds the pod's first claim that is missing, being deleted or unable to get a volume, and
+/// returns the advice for it.
 pub(super) fn unusable(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -57,7 +59,8 @@ struct ClaimProblem {
     step: Step,
 }
 
-/// The deletion cannot be taken back, but the data can outlive it.
+/// Advice for a claim that is being deleted. The deletion cannot be undone, but retaining the
+/// volume saves the data.
 fn terminating(view: &View<'_>, claim: &ClaimInfo) -> ClaimProblem {
     let cause = format!("its claim {} is being deleted", claim.key.name);
     let own = OwnClaim::of(view, claim).ok();
@@ -72,11 +75,13 @@ fn terminating(view: &View<'_>, claim: &ClaimInfo) -> ClaimProblem {
     ClaimProblem { cause, step }
 }
 
-/// A claim that does not exist. A StatefulSet would create it.
+/// Advice for a claim that does not exist. The pod is normally not a StatefulSet's, because a
+/// StatefulSet creates its claims.
 fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
     let PodKey { namespace, name } = claim;
     let cause = format!("its claim {name} does not exist");
-    // An empty claim would pass for one that the operator has filled.
+    // Do not suggest creating an operator's claim by hand. The operator would take the empty claim
+    // for one that it has already initialized.
     if question.pod.metadata.controller().is_some_and(api::OwnerReference::is_custom) {
         let mut step = evict(question.pod, None);
         step.text += ", so that its operator creates the pod and the claim again";
@@ -106,7 +111,8 @@ fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
     }
 }
 
-/// The size of the smallest free volume of a class that creates none.
+/// Returns the size of the smallest free volume of this StorageClass, if the class does not
+/// provision volumes itself.
 fn free_size(question: &ExplainQuestion<'_>, class: &Str) -> Option<String> {
     let shown = question.view.volumes().shown();
     shown.class(class).filter(|class| !class.creates_volumes())?;
@@ -116,7 +122,8 @@ fn free_size(question: &ExplainQuestion<'_>, class: &Str) -> Option<String> {
     free.map(|volume| &volume.size).min().map(|size| size.canonical())
 }
 
-/// Why nothing binds a claim.
+/// Returns why an unbound claim gets no volume. Returns None if it has one, or only waits for its
+/// pod to be scheduled.
 fn problem(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<ClaimProblem> {
     let volumes = question.view.volumes().shown();
     let name = &claim.key.name;
@@ -147,7 +154,8 @@ fn problem(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<ClaimPro
                 ),
             })
         }
-        // A dump can lack all classes, but not those that a claim has got by default.
+        // No StorageClass is known, which may be an omission of the dump. But if a default class
+        // existed, the claim would name it.
         None if classes.is_empty() => Some(match claim.class.is_empty() {
             true => ClaimProblem {
                 cause: format!("claim {name} has no StorageClass, and none was found"),
@@ -163,7 +171,7 @@ fn problem(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<ClaimPro
     }
 }
 
-/// All classes. Those that create a volume only for a scheduled pod come first.
+/// Returns the names of all StorageClasses, those with `WaitForFirstConsumer` first.
 fn classes<'a>(question: &ExplainQuestion<'a>) -> Vec<&'a Str> {
     let volumes = question.view.volumes().shown();
     let mut classes: Vec<&Str> = volumes.class_names().collect();
@@ -172,7 +180,8 @@ fn classes<'a>(question: &ExplainQuestion<'a>) -> Vec<&'a Str> {
     classes
 }
 
-/// The class may be misspelled, but nobody can change it in a claim.
+/// Advice for a claim whose StorageClass does not exist. The name may be a typo, but a claim's
+/// class cannot be changed, so the advice is to copy a similar class under that name.
 fn missing_class(claim: &ClaimInfo, classes: &[&Str]) -> ClaimProblem {
     let class = &claim.class;
     let names = || classes.iter().map(|class| &***class);
@@ -193,14 +202,16 @@ fn missing_class(claim: &ClaimInfo, classes: &[&Str]) -> ClaimProblem {
     }
 }
 
-/// Whether the claim has an empty class, which is not the same as none.
+/// Whether a claim without a class sets `storageClassName: ""`. Unlike an absent field, that asks
+/// for a volume without a class.
 fn wants_no_class(question: &ExplainQuestion<'_>, key: &PodKey) -> bool {
     let mut claims = question.objects.persistent_volume_claims.iter();
     let claim = claims.find(|claim| api::Object::key(*claim) == *key);
     claim.is_some_and(|claim| claim.spec.storage_class_name.is_some())
 }
 
-/// A claim without a class gets the default one, even later.
+/// Advises making a StorageClass the default, which Kubernetes also assigns to existing claims that
+/// have no class.
 fn without_class(claim: &Str, classes: &[&Str]) -> ClaimProblem {
     let first = classes.first().map_or("", |class| &***class);
     let [annotation, _] = DEFAULT_CLASS;

@@ -8,7 +8,7 @@ use crate::model::{Str, all_of};
 use crate::placement::HOST;
 use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, View};
 
-/// So many pods are named.
+/// The most pods that a message names.
 pub(super) const PODS_NAMED_MAX: usize = 3;
 
 /// A placed pod that anti-affinity keeps apart from the pending one.
@@ -20,7 +20,8 @@ pub(super) struct Conflict {
     pub key: Str,
 }
 
-/// The pods whose anti-affinity with this one excludes some of these nodes, by name.
+/// Returns the placed pods that keep `pod` off some of these nodes, through their required
+/// anti-affinity or its own. They are sorted by name.
 pub(super) fn conflicts(view: &View<'_>, pod: &PodInfo, nodes: &NodeSet) -> Vec<Conflict> {
     let keys = |owner: &PodInfo, target: &PodInfo| -> Vec<Str> {
         let namespace = &target.key.namespace;
@@ -51,7 +52,7 @@ pub(super) fn conflicts(view: &View<'_>, pod: &PodInfo, nodes: &NodeSet) -> Vec<
     found
 }
 
-/// What the pod must not share with these, for example `zone`.
+/// Returns the word for the domain that the pod must not share with these pods, such as `zone`.
 pub(super) fn domain_name(others: &[Conflict]) -> Option<&str> {
     match others.iter().map(|other| &*other.key).min_by_key(|key| *key == HOST)? {
         HOST => Some(NODE),
@@ -59,7 +60,7 @@ pub(super) fn domain_name(others: &[Conflict]) -> Option<&str> {
     }
 }
 
-/// `it must not share a node with pod a on node x`
+/// Describes the conflicts, for example `it must not share a node with pod a on node x`.
 pub(super) fn apart(view: &View<'_>, others: &[Conflict]) -> Option<String> {
     let named = others.iter().map(|Conflict { pod, node, .. }| {
         format!("pod {} on node {}", pod.key.name, view.nodes().name(*node))

@@ -37,10 +37,11 @@ pub(super) fn delay(
     Some(SuggestedChange { nodes, ..change })
 }
 
-/// Quorate has reported in an event that the pod stays in one phase.
+/// If Quorate has sent an event that this pod is delayed in one phase, returns advice that quotes
+/// it.
 pub(super) fn phase(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     let event = newest_event(question, pod, DELAYED)?;
-    // Events outlast their pod, and its successor has the same name.
+    // Ignore an event that is older than the pod. It is about an earlier pod with the same name.
     let created = event.metadata.creation_timestamp;
     let time = created.filter(|time| Some(*time) > pod.creation_time())?;
     let cause = format!("Quorate reported at {time} that {}", event.message);
@@ -50,7 +51,7 @@ pub(super) fn phase(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sug
     Some(SuggestedChange::new("", cause, vec![step], 0))
 }
 
-/// No scheduler places a pod that is being deleted.
+/// Explains a pending pod that is being deleted: no scheduler places it, and a finalizer keeps it.
 pub(super) fn terminating(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -65,7 +66,8 @@ pub(super) fn terminating(
     })
 }
 
-/// The provisioner has handed the claim back, and the scheduler tries again.
+/// Explains a claim whose provisioner has rejected the selected node, so that the scheduler has to
+/// try again.
 fn refused_volume(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -82,7 +84,8 @@ fn refused_volume(
     Some(volumes::change(question, cause, vec![Step::inspect(text, describe("pvc", &claim.key))]))
 }
 
-/// The scheduler has chosen a node, and waits for the provisioner.
+/// Explains a claim for which the scheduler has selected a node, but the provisioner has not
+/// created the volume yet.
 fn provisioning(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<SuggestedChange> {
     let node = claim.selected_node.as_ref()?;
     let class = question.view.volumes().shown().class(&claim.class);
@@ -96,7 +99,8 @@ fn provisioning(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<Sug
     Some(volumes::change(question, cause, vec![Step::inspect(text, describe("pvc", &claim.key))]))
 }
 
-/// Without the CSIDriver and its capacities, only the scheduler knows that the disks are full.
+/// Repeats the scheduler's own report that no node has enough free storage. This is used only if
+/// the input lacks the CSIDriver, so that Quorate cannot check the capacities itself.
 fn no_free_storage(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -117,7 +121,8 @@ fn no_free_storage(
     Some(volumes::change(question, cause, vec![Step::inspect(text, show)]))
 }
 
-/// What the scheduler has said about the pod, in its condition or else in its newest event.
+/// Returns the scheduler's last message about the pod, from its `PodScheduled` condition or else
+/// from its newest `FailedScheduling` event.
 pub(super) fn last_refusal<'a>(
     question: &ExplainQuestion<'a>,
     pod: &'a PodInfo,

@@ -11,12 +11,12 @@ use crate::plugins::absence::{OUT_OF_SERVICE, down_zone};
 use crate::snapshot::{PodInfo, View};
 use crate::steps::{Action, Command, Step};
 
-/// Stands for the plugin in reports.
+/// The plugin name under which reports show this advice, although no plugin gives it.
 const HEALTH: &str = "Health";
 /// Vault and OpenBao keep the labels `NAME-sealed` and `NAME-initialized` of their pods current.
 const SEALING_SERVERS: [&str; 2] = ["vault", "openbao"];
 
-/// Why the pod with this uid is down; none if it works or has no node.
+/// Returns why the pod with this uid is down, or None if it works or has no node.
 pub(crate) fn down_reason(view: &View<'_>, uid: &str) -> Option<DownReason> {
     let snapshot = view.snapshot();
     match Health::of(view, snapshot.pod(uid)?, snapshot.node_of(uid)?) {
@@ -25,7 +25,7 @@ pub(crate) fn down_reason(view: &View<'_>, uid: &str) -> Option<DownReason> {
     }
 }
 
-/// What helps, the best first.
+/// Returns the advice for a pod that has a node but is down, the best first.
 pub(super) fn changes(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -75,8 +75,8 @@ fn change(
     SuggestedChange::new(HEALTH, cause, vec![Step::inspect(text, describe("pod", &pod.key))], 0)
 }
 
-/// Why a pod is not ready although all its containers run. A container that does not run is a
-/// cause of its own.
+/// Explains a pod that is not ready although all its containers run: its server is sealed, or its
+/// database has no quorum. Returns None if a container does not run, since that is then the cause.
 fn of_running_pod(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     if !all_containers_run(question.pod) {
         return None;
@@ -106,7 +106,7 @@ fn all_containers_run(pod: &Pod) -> bool {
         && states.all(|state| state.running.is_some())
 }
 
-/// Says that the server in the pod is sealed, if its label does.
+/// Returns a message if the pod's labels say that its Vault or OpenBao server is sealed.
 pub(super) fn seal(pod: &Pod) -> Option<String> {
     let has = |key: String, value| pod.metadata.labels.get(&key).is_some_and(|it| *it == value);
     let name = SEALING_SERVERS.into_iter().find(|name| has(format!("{name}-sealed"), "true"))?;
@@ -131,7 +131,8 @@ fn missing_driver(view: &View<'_>, pod: &PodInfo, node: &Str) -> Option<Suggeste
     Some(SuggestedChange::new(HEALTH, cause, vec![Step::inspect(text, drivers)], 0))
 }
 
-/// A controller replaces a rejected pod at once, so only the event about the last one is left.
+/// Returns why the pod's containers are not ready. It also looks for an event that a kubelet has
+/// rejected a pod of this name, because the rejected pod itself is replaced at once.
 fn why_not_ready(question: &ExplainQuestion<'_>, pod: &PodInfo) -> String {
     let has_report = !question.pod.status.container_statuses.is_empty();
     let rejection = question.objects.events.iter().rfind(|event| {
@@ -151,7 +152,8 @@ fn why_not_ready(question: &ExplainQuestion<'_>, pod: &PodInfo) -> String {
     }
 }
 
-/// The pod cannot start, because its volume is attached to a node that cannot unmount it.
+/// Explains a pod that cannot start because its volume is still attached to a failed or deleted
+/// node.
 fn lost_attachment(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     let snapshot = question.view.snapshot();
     let is_unmounted = pod.starting && pod.start_failure.is_none();
@@ -199,7 +201,8 @@ fn on_dead_node(view: &View<'_>, pod: &PodInfo, node: &Str) -> SuggestedChange {
     SuggestedChange::new(HEALTH, cause, vec![wait, give_up(node, effect)], 0)
 }
 
-/// Only a person can tell a machine that is off from one that is cut off and still writes.
+/// Returns the step that taints a failed node as out-of-service. The step is manual, because only a
+/// person can tell whether the machine is off, or is unreachable and still writes.
 fn give_up(node: &Str, effect: &str) -> Step {
     let text = format!(
         "only if you are sure that {node} is powered off, taint it as out-of-service, so that \

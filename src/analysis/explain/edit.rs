@@ -1,4 +1,4 @@
-//! The steps that change the rules of a pending pod where a user sets them.
+//! Builds the steps that change a pending pod's scheduling rules in the object that owns the pod.
 
 use std::collections::BTreeSet;
 use std::iter::once;
@@ -18,7 +18,7 @@ use crate::snapshot::{Overlay, PodInfo};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 use crate::waiting::Question;
 
-/// One suggestion replaces at most this many pending pods: each takes a run of all filters.
+/// The most pending pods that one suggestion evicts. Each costs a run of all filters.
 const EVICTIONS_MAX: usize = 16;
 
 /// A change of the object from which a pod is created.
@@ -30,8 +30,8 @@ struct OwnerEdit<'a> {
     running: Vec<Str>,
 }
 
-/// The steps for a change of the pod's spec, which is a JSON Merge Patch, and its text with any
-/// follow-up. Where no patch can make the change, a command opens the object for the user.
+/// Returns the text and the steps that apply `patch`, a JSON Merge Patch of the pod's spec, through
+/// the pod's owner. If no command can apply the patch, a step opens the owner in an editor.
 pub(super) fn edited(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -90,8 +90,8 @@ pub(super) fn siblings<'a>(
 }
 
 impl OwnerEdit<'_> {
-    /// A rolling update would restart a healthy member while this one is missing. So it is held
-    /// back until all pods are ready.
+    /// Returns the steps that patch a StatefulSet's template. A rolling update would restart a
+    /// healthy member while this one is pending, so the steps pause it until all pods are ready.
     fn stateful_set(&self, text: &str, patch: &Value) -> Vec<Step> {
         let spec = stateful_set(self.question);
         let strategy = spec.and_then(|spec| spec.update_strategy.clone());
@@ -117,7 +117,8 @@ impl OwnerEdit<'_> {
         steps
     }
 
-    /// Each eviction names the node that the changed pod gets after those before it.
+    /// Returns the steps that evict the pending pods. Each names the node that the patched pod is
+    /// expected to get once the pods before it are placed.
     fn evictions(&self, pending: &[&Pod], patch: &Value) -> Vec<Step> {
         let domains = FailureDomains::of(self.question.view, &Topology::default());
         let mut overlay = Overlay::default();
@@ -178,7 +179,8 @@ impl OwnerEdit<'_> {
     }
 
     fn patch_template(&self, patch: &Value, strategy: Option<Value>) -> Command {
-        // Other patches replace the whole list of containers.
+        // Use a strategic merge patch for containers, because a plain merge patch replaces the
+        // whole list.
         let kind = if patch.get("containers").is_some() { "strategic" } else { "merge" };
         let mut patch = json!({"spec": {"template": {"spec": patch}}});
         if let Some(strategy) = strategy {
@@ -220,7 +222,8 @@ fn running(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Vec<Str> {
     uids.into_iter().collect()
 }
 
-/// Tolerations are the only rules that can be added to an existing pod.
+/// Returns the command that adds the patch's tolerations to the existing pod, if it has any. Unlike
+/// other scheduling rules, tolerations can be added without replacing the pod.
 fn tolerate(pod: &Pod, patch: &Value) -> Option<Command> {
     let all: Vec<Toleration> = from_value(patch.get("tolerations")?).ok()?;
     let old = &pod.spec.tolerations;

@@ -12,7 +12,7 @@ use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding, HOST, State, Stops};
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
-/// A domain that has more members with the pod than the database can lose.
+/// A failure domain that, with this pod in it, has more members than the database can lose.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Exposure {
@@ -20,16 +20,16 @@ pub(crate) struct Exposure {
     pub domain: Str,
     /// False if the rule of the database is in doubt.
     pub is_certain: bool,
-    /// The other domains of the level in which the pod would be safe. Those of a declared domain
-    /// are the hosts outside it.
+    /// The other domains of the level, in which the pod would be safe. If `domain` is a declared
+    /// domain, these are the hosts outside it.
     pub safe: BTreeSet<Str>,
-    /// How many of their nodes the pod fits on.
+    /// On how many nodes in the `safe` domains the pod fits.
     pub feasible: usize,
-    /// Why their other nodes reject the pod, the most frequent reason first.
+    /// Why the other nodes in the `safe` domains reject the pod, the most frequent reason first.
     pub reasons: Vec<Reason>,
 }
 
-/// A group of the pod, in the cluster without the pod.
+/// Tries the pod on different nodes, to see the effect on one of its groups. `view` lacks the pod.
 struct Trial<'a> {
     view: &'a View<'a>,
     domains: &'a FailureDomains,
@@ -38,7 +38,8 @@ struct Trial<'a> {
 }
 
 impl Exposure {
-    /// The widest such domain of the first group that has one.
+    /// Returns the widest domain of `node` that would have too many members with this pod, if any.
+    /// If the pod is in several groups, the first group that has such a domain counts.
     pub(super) fn of(
         view: &View<'_>,
         domains: &FailureDomains,
@@ -66,8 +67,8 @@ impl Exposure {
 }
 
 impl Trial<'_> {
-    /// The domains of a node that would have too many members with the pod, the widest first. A
-    /// domain that stops the database only until the next members have come is none of them.
+    /// Returns the domains of `node` that would have too many members with the pod, the widest
+    /// first. A domain is left out if it is critical only because other members are not placed yet.
     fn on(&self, node: NodeIndex) -> Vec<Exposure> {
         let added = vec![(self.pod.clone(), node)];
         let view = self.view.with(Overlay { added, ..Overlay::default() });
@@ -89,8 +90,8 @@ impl Trial<'_> {
         found.collect()
     }
 
-    /// The nodes on which the pod would overfill no domain of this level. Only a domain with
-    /// another member can be overfilled.
+    /// Returns the nodes on which the pod would not give any domain of this level too many members.
+    /// Only domains that already have a member need to be tried.
     fn safe_nodes(&self, exposure: &Exposure) -> NodeSet {
         let level = self.domains.level(&exposure.level);
         let mut nodes = level.map_or(self.view.nodes().present(), |it| it.column.holders()).clone();

@@ -1,5 +1,6 @@
-//! Room that one scheduler keeps from the other: holds, which stay while Quorate is down, and what
-//! kube-scheduler has promised to a pod that waits for its volume.
+//! Explains pods that are pending because another scheduler has reserved the room. Either Quorate's
+//! hold pods reserve it, which remain while Quorate is down, or kube-scheduler has promised it to a
+//! pod that waits for its volume.
 
 use std::sync::Arc;
 
@@ -12,10 +13,11 @@ use crate::plugins::usable::selected_node;
 use crate::snapshot::{Overlay, PodInfo};
 use crate::steps::{Command, Step};
 
-/// Stands for the plugin in reports.
+/// The plugin name under which reports show this advice, although no plugin gives it.
 const NAME: &str = "hold";
 
-/// What helps a pod from which a hold keeps a node. `fits` is whether it has another one.
+/// Returns the advice for a pod of kube-scheduler that a hold pod keeps off a node. `fits` is
+/// whether Quorate's filters find any node for the pod.
 pub(super) fn in_the_way(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -24,7 +26,7 @@ pub(super) fn in_the_way(
     if question.node.is_some() || !is_default_scheduler(&pod.template.scheduler_name) {
         return None;
     }
-    // The filters count no hold against its own member, but kube-scheduler does.
+    // Quorate's filters let a member use the room of its own hold, but kube-scheduler does not.
     if let Some((hold, room)) = holds(question).find(|(_, room)| room.member == pod.key) {
         let cause = format!(
             "its own hold {} keeps kube-scheduler from using its room on node {}. Quorate has \
@@ -50,7 +52,8 @@ pub(super) fn in_the_way(
     ))
 }
 
-/// The pod fits only where pods of another scheduler wait for their volumes.
+/// Explains a pod that fits only on nodes whose room another scheduler has promised to pods that
+/// wait for their volumes.
 pub(super) fn booked_room(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -82,7 +85,8 @@ pub(super) fn booked_room(
     Some(SuggestedChange::new(NAME, cause, vec![wait.with([describe("pod", &other.key)])], 1))
 }
 
-/// Deletes the holds of a member, which must happen before kube-scheduler gets its next pod.
+/// Returns the steps that delete a member's holds. They must run before kube-scheduler gets the
+/// member's next pod.
 pub(super) fn deletions(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Vec<Step> {
     let own = holds(question).filter(|(_, room)| room.member == pod.key);
     own.map(|(hold, _)| deletion(hold)).collect()
@@ -96,7 +100,7 @@ fn holds<'a>(question: &ExplainQuestion<'a>) -> impl Iterator<Item = (&'a Pod, H
     pods.filter_map(|pod| Some((pod, HeldRoom::of(pod)?)))
 }
 
-/// Whether the pod would fit on the held node with a priority that ignores holds.
+/// Whether the pod would fit on the hold's node if its priority were high enough to ignore holds.
 fn is_kept_from(question: &ExplainQuestion<'_>, pod: &PodInfo, room: &HeldRoom) -> bool {
     let ExplainQuestion { framework, view, .. } = *question;
     let mut urgent = pod.clone();

@@ -7,10 +7,10 @@ use crate::placement::HOST;
 use crate::snapshot::volumes::VolumeInfo;
 use crate::snapshot::{NodeSet, PodInfo, View};
 
-/// What a place is if the volume can be used on one node only.
+/// The word that messages use for the location of a volume that only one node can use.
 pub(super) const NODE: &str = "node";
 
-/// A volume of a pod.
+/// A bound volume of a pod, with the nodes that can use it.
 pub(super) struct Located<'a> {
     /// The name of its claim.
     pub claim: &'a Str,
@@ -36,14 +36,15 @@ pub(super) fn located<'a>(
 }
 
 impl Located<'_> {
-    /// What a place is: `zone` or `node`.
+    /// Returns the word for the kind of domain that the volume is tied to, such as `zone` or
+    /// `node`.
     pub(super) fn level(&self) -> &str {
         let label = self.volume.affinity.as_ref().and_then(|terms| terms.demanded_label());
         let key = label.map_or(HOST, |(key, _)| &**key);
         if key == HOST { NODE } else { key.rsplit('/').next().unwrap_or(key) }
     }
 
-    /// `in zone a` or `on node n`
+    /// Describes where the volume is, for example `in zone a` or `on node n`.
     pub(super) fn place(&self, view: &View<'_>) -> String {
         let label = self.volume.affinity.as_ref().and_then(|terms| terms.demanded_label());
         let label = label.and_then(|(key, values)| Some((key, values.first()?)));

@@ -57,13 +57,13 @@ use crate::model::Str;
 use crate::placement::{DownReason, FailureDomains, Topology};
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
-/// Names this layout of the report.
+/// The name and version of the report's JSON schema.
 const SCHEMA: &str = "quorate.dev/explain/v1";
 
-/// So many of the best nodes are shown.
+/// How many of the nodes with the best scores the report lists.
 const BEST_SHOWN_MAX: usize = 5;
 
-/// What is asked.
+/// The input of an explanation: one pod, its cluster, and the scheduler profile to use.
 #[derive(Clone, Copy)]
 pub struct ExplainQuestion<'a> {
     pub framework: &'a Framework,
@@ -72,13 +72,13 @@ pub struct ExplainQuestion<'a> {
     pub view: &'a View<'a>,
     /// The pod as if it had no node.
     pub pod: &'a api::Pod,
-    /// The node that it stands on.
+    /// The node that the pod is bound to, if any.
     pub node: Option<&'a Str>,
-    /// What is known of operators.
+    /// The presets, which describe how each operator's databases are changed.
     pub presets: &'a [Preset],
     /// The cluster as its objects declare it.
     pub objects: &'a Objects,
-    /// Whether claims and volumes are among them.
+    /// Whether `objects` includes the PersistentVolumeClaims and PersistentVolumes.
     pub has_volumes: bool,
 }
 
@@ -88,28 +88,29 @@ pub struct Explanation {
     pub schema: &'static str,
     pub namespace: Str,
     pub pod: Str,
-    /// The node that it stands on; it is asked where it would go now.
+    /// The node that the pod is bound to. The rest of the report shows where it would go now.
     pub node: Option<Str>,
     /// Why the pod does not work, although it has a node.
     pub down: Option<DownReason>,
-    /// The name of the profile that answers.
+    /// The name of the scheduler profile that was used for this explanation.
     pub profile: Str,
     /// The `schedulerName` of the pod.
     pub scheduler: Str,
     /// The replica groups that the pod belongs to.
     pub groups: Vec<String>,
     pub nodes: usize,
-    /// How many nodes it fits on.
+    /// How many nodes the pod fits on.
     pub feasible: usize,
-    /// What refuses nodes, in the order in which it is asked.
+    /// The plugins that refuse nodes, in the order in which they run.
     pub stages: Vec<Stage>,
-    /// What each hard spread constraint of the pod counts.
+    /// For each hard topology spread constraint of the pod, the matching pods in each domain.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) spread: Vec<SpreadCount>,
-    /// Those of its databases that have stopped.
+    /// The pod's databases that have lost their quorum.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) stopped: Vec<StoppedDatabase>,
-    /// A fault of its policy, or a seal that its readiness hides. It comes before any other cause.
+    /// A warning that is shown before any other cause: the pod's policy is faulty, or the pod
+    /// counts as ready although its server (such as Vault) is sealed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) warning: Option<String>,
     /// The pod that must be ready before this one is created, if that is its first obstacle.
@@ -120,7 +121,7 @@ pub struct Explanation {
     /// Why the node that a simulated scheduler has chosen is unsafe.
     #[serde(rename = "unsafe", skip_serializing_if = "Option::is_none")]
     pub(crate) exposure: Option<Exposure>,
-    /// The domains that it avoids because they have members of its database.
+    /// The failure domains that the pod avoids because they have members of its database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) taken: Option<TakenDomains>,
     /// Why the other nodes that fit have lost, in the order of preference.
@@ -132,14 +133,14 @@ pub struct Explanation {
     pub unblock: Vec<SuggestedChange>,
 }
 
-/// One plugin's verdict, asked of every node by itself.
+/// The nodes that one plugin refuses, counted as if no other plugin had run before it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Stage {
     pub plugin: Str,
-    /// How many nodes it refuses.
+    /// How many nodes the plugin refuses.
     pub refused: usize,
-    /// How many nodes nothing else refuses.
+    /// How many nodes only this plugin refuses, so that the pod would fit there without the plugin.
     pub fit_without: usize,
     pub reasons: Vec<Reason>,
 }
@@ -166,7 +167,8 @@ impl Explanation {
         matches!(self.down, Some(DownReason::NodeNotReady | DownReason::NodeMissing))
     }
 
-    /// Points all commands at the cluster that these flags select.
+    /// Adds `flags`, such as `--context`, to all commands, so that they run against the right
+    /// cluster.
     pub(crate) fn connect(&mut self, flags: &[String]) {
         self.unblock.iter_mut().for_each(|change| change.connect(flags));
     }
@@ -193,12 +195,12 @@ impl Attempt {
     }
 }
 
-/// Asks every stage about every node.
+/// Explains where the pod fits and why, by running every plugin on every node.
 pub fn explain(question: &ExplainQuestion<'_>) -> Result<Explanation, CycleError> {
     explain_with_copy(question, &ClusterCopy::default())
 }
 
-/// The same for one of several pods of a cluster.
+/// Like [`explain`], but reuses `copy`, so that the cluster is copied only once for several pods.
 pub(crate) fn explain_with_copy(
     question: &ExplainQuestion<'_>,
     copy: &ClusterCopy,
@@ -222,7 +224,7 @@ pub(crate) fn explain_with_copy(
         let booked = holds::booked_room(question, &info);
         unblock.extend(booked.or_else(|| delays::delay(question, &info, feasible.len())));
     } else if question.node.is_none() && unblock.iter().all(|it| it.plugin == scheduler::FIELD) {
-        // This is what happens once the scheduler runs.
+        // The only problem is an absent scheduler, so also show any wait that follows once it runs.
         unblock.extend(waits::wait(question, &info));
     }
     unblock.splice(..0, holds::in_the_way(question, &info, !feasible.is_empty()));
@@ -247,7 +249,7 @@ pub(crate) fn explain_with_copy(
     Ok(Explanation { down, warning, awaits, unblock, ..explanation })
 }
 
-/// Why a scheduler has chosen this node, in the cluster that it saw.
+/// Explains why a scheduler has chosen `node` for the pod. `view` is the cluster at that time.
 pub(crate) fn explain_decision(
     stages: Stages<'_>,
     view: &View<'_>,
@@ -255,7 +257,7 @@ pub(crate) fn explain_decision(
     pod: &PodInfo,
     node: &Str,
 ) -> Result<Explanation, CycleError> {
-    // The filters would try the nominated node alone.
+    // Clear the nomination, or the filters would check only the nominated node.
     let pod = &PodInfo { nominated_node: Str::default(), ..pod.clone() };
     let feasible = stages.0.filter(pod, view)?.feasible;
     let verdicts = verdicts(stages.0, pod, view, &feasible)?;
@@ -304,7 +306,7 @@ fn filters_and_scores(
     })
 }
 
-/// What lets the pod be placed. All steps are replayed.
+/// Returns the changes that would let a pending pod be placed. Their steps are checked for safety.
 fn suggestions(
     question: &ExplainQuestion<'_>,
     attempt: &Attempt,
@@ -314,7 +316,8 @@ fn suggestions(
     let replay = Replay::new(question.view, question.framework, &question.objects.pods);
     let checked = |change: SuggestedChange| change.checked(question, &replay);
     let uncreated = uncreated::change(question, pod, feasible.len()).or_else(|| {
-        // In a dump without classes, no new claim seems to get a volume.
+        // If the dump has no StorageClasses, the filters refuse every pod with a new claim,
+        // although it may really fit.
         let may_fit = !feasible.is_empty()
             || (pod.has_claims() && question.objects.storage_classes.is_empty());
         uncreated::held_back(question, pod, feasible.len()).filter(|_| may_fit)
@@ -325,7 +328,8 @@ fn suggestions(
     };
     found.extend(for_nodes(question, attempt, copy));
 
-    // If the pod fits, no filter has blamed an update.
+    // If the pod fits on a node, the filters' advice has not considered a rollback, so do that
+    // here.
     let first = found.first().filter(|_| !feasible.is_empty());
     if let Some((place, back)) = first.and_then(|first| rollback::beside(question, pod, first)) {
         found.insert(place, checked(back));
@@ -333,7 +337,7 @@ fn suggestions(
     found
 }
 
-/// What lets the pod pass the gates and filters.
+/// Returns the changes that would let the pod pass its scheduling gates and the filters.
 fn for_nodes(
     question: &ExplainQuestion<'_>,
     attempt: &Attempt,
@@ -353,7 +357,8 @@ fn for_nodes(
         if let Some(change) = changes::ungate(question, attempt, &replay) {
             return vec![checked(change)];
         }
-        // Whatever else refuses the pod does so because of such a claim or volume.
+        // If a claim or volume is unusable, report only that, because the other refusals follow
+        // from it.
         let storage = claims::unusable(question, pod, &replay)
             .or_else(|| volumes::unavailable(question, pod, &replay));
         if let Some(change) = storage {

@@ -12,16 +12,18 @@ use crate::model::{Str, is_label_of_host};
 use crate::placement::HOST;
 use crate::snapshot::{Overlay, PodInfo, Snapshot};
 
-/// No real node has this name. Each trial replaces the node of the last one.
+/// The name of the trial node. No real node has it, and each trial replaces the previous trial's
+/// node.
 const NAME: &str = "(new node)";
 
-/// Is built for the first trial. All pods of one cluster can share it.
+/// A copy of the cluster for trying new nodes. It is built on first use, and the explanations of
+/// all pods in a cluster can share it.
 #[derive(Default)]
 pub(crate) struct ClusterCopy(RefCell<Option<Snapshot>>);
 
 impl ClusterCopy {
-    /// Whether the pod would fit on a new node that `plugin` advises. Without the objects of the
-    /// cluster, there is no copy, and the advice stands.
+    /// Whether the pod would fit on the new node that `plugin` advises. Returns true without a
+    /// trial if the input lacks the Node object to copy.
     pub(super) fn fits(
         &self,
         question: &ExplainQuestion<'_>,
@@ -55,7 +57,8 @@ impl ClusterCopy {
         let view =
             copy.view_with(Overlay { added: added.collect(), removed, ..Overlay::default() });
 
-        // A new node brings its own free storage, but no volume that exists already.
+        // Ignore the claims that have no volume yet, because a new node brings its own free
+        // storage. Existing volumes still have to be reachable from it.
         let mut pod = view.volumes().shown().with_known_claims(pod.clone());
         pod.nominated_node = Str::default();
         let Ok(filtered) = framework.filter(&pod, &view) else { return false };
@@ -66,7 +69,8 @@ impl ClusterCopy {
     }
 }
 
-/// The labels that tell one machine from the others get the new name.
+/// Returns the metadata for a copy of `node` that is called `name`. Labels that identify the
+/// machine, such as its hostname, get the new name too.
 pub(crate) fn renamed(node: &ObjectMeta, name: &str) -> ObjectMeta {
     let is_own = |key: &str, value: &Str| {
         is_label_of_host(key) || *value == node.name || Some(value) == node.labels.get(HOST)

@@ -1,5 +1,5 @@
-//! What is in the way of a pending pod, by name: other pods, its volume, or a node that no longer
-//! exists.
+//! Names the specific things that keep a pod pending: other pods, its volume, or a selected node
+//! that no longer exists.
 
 use serde_json::json;
 
@@ -18,7 +18,7 @@ use crate::plugins::node_needs::that_has;
 use crate::snapshot::{NodeSet, PodInfo};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 
-/// Everything that is in the way. Each thing alone keeps the pod off some nodes.
+/// Returns advice for each obstacle that is the only reason why some nodes refuse the pod.
 pub(super) fn obstacles(
     question: &ExplainQuestion<'_>,
     attempt: &Attempt,
@@ -50,7 +50,8 @@ pub(super) fn obstacles(
     found.collect()
 }
 
-/// Anti-affinity keeps the pod off these nodes.
+/// Returns the advice for a pod that anti-affinity keeps off these nodes: remove the conflicting
+/// pods, or add a node.
 fn pods_that_keep_away(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -60,7 +61,7 @@ fn pods_that_keep_away(
     let view = question.view;
     let all = conflicts(view, pod, nodes);
 
-    // No member of a database has to make room.
+    // Never advise removing a member of a database. So drop the nodes that such members block.
     let mut open = nodes.clone();
     for member in all.iter().filter(|other| !view.memberships(&other.pod).is_empty()) {
         let column = view.topology(&member.key);
@@ -78,7 +79,7 @@ fn pods_that_keep_away(
         NODE => "add a node".to_owned(),
         domain => format!("add a node in another {domain}"),
     } + &that_has(pod);
-    // A node that is away for a while is no reason to shrink a database.
+    // Offer to shrink the database only if no node is temporarily away.
     let table = view.nodes();
     let fewer = PendingMember::of(view, question.presets, pod)
         .filter(|_| table.present().iter().all(|node| Absence::of(table.info(node)).is_none()))
@@ -91,7 +92,7 @@ fn pods_that_keep_away(
     Some((Effort::Node, SuggestedChange::new("", apart(view, &all)?, steps, 1).titled(text)))
 }
 
-/// The pod selects a host that does not exist any more.
+/// Returns the advice for a pod whose node selector names a host that no longer exists.
 fn lost_node(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -108,7 +109,8 @@ fn lost_node(
     Some(SuggestedChange { nodes: nodes.len(), ..change })
 }
 
-/// How a pod that is no member of a database leaves. It is one of `all` that are in the way.
+/// Returns the steps that get `other`, a pod that is not a database member, out of the way. `all`
+/// are all conflicting pods, including `other`.
 fn removal(question: &ExplainQuestion<'_>, other: &Conflict, all: &[Conflict]) -> Vec<Step> {
     let pod = &other.pod;
     let PodKey { namespace, .. } = &pod.key;
@@ -123,7 +125,8 @@ fn removal(question: &ExplainQuestion<'_>, other: &Conflict, all: &[Conflict]) -
         ];
     }
 
-    // A workload whose pods are mostly in the way shrinks until one of their nodes has to be free.
+    // If most pods of the workload are in the way, evicting one would not help. Instead, scale the
+    // workload to one pod fewer than the nodes that it blocks.
     let is_sibling =
         |pod: &PodInfo| pod.key.namespace == *namespace && pod.template.owner.as_ref() == owner;
     let siblings = question.view.snapshot().pods().filter(|(pod, _)| is_sibling(pod)).count();
@@ -137,7 +140,7 @@ fn removal(question: &ExplainQuestion<'_>, other: &Conflict, all: &[Conflict]) -
     }
 }
 
-/// How the Deployment of a pod runs fewer pods.
+/// Returns the step that scales the pod's Deployment to `replicas`.
 fn scale(pod: &PodInfo, replicas: usize) -> Option<Step> {
     let set = pod.template.owner.as_ref().filter(|owner| &*owner.kind == "ReplicaSet")?;
     let (deployment, _) = set.name.rsplit_once('-')?;
@@ -153,7 +156,8 @@ fn scale(pod: &PodInfo, replicas: usize) -> Option<Step> {
     Some(Step::patch(text, command))
 }
 
-/// How the operator of a database runs fewer of the pods that it creates beside it.
+/// If the pod is a helper of a database's operator, such as a pooler, returns the step that scales
+/// these helpers to `replicas`.
 fn fewer_helpers(presets: &[Preset], pod: &PodInfo, replicas: usize) -> Option<Step> {
     let helpers = presets.iter().flat_map(|preset| &preset.helpers);
     let mut found = helpers.filter_map(|helper| {

@@ -36,8 +36,9 @@ pub(super) fn owner_of(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<
     declaring.or_else(|| can_own_pods(top.group(), &top.kind).then(|| top.clone()))
 }
 
-/// The steps that change the owner of a pod, with their guards. Argo CD or Flux could revert a part
-/// of the change, and so restart healthy members. They have to be suspended first.
+/// Adds guards to steps that change the pod's owner, so that they fail if it is another object by
+/// then. If Argo CD or Flux manages the owner, notes that it must be suspended first: reverting
+/// part of the change could restart healthy members.
 pub(super) fn guarded(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -74,7 +75,7 @@ pub(super) fn undone_later(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Opt
     (is_helm && !owner.is_custom()).then(|| text.to_owned())
 }
 
-/// The owner, if it is a StatefulSet or a Deployment.
+/// Returns the metadata of `owner`, if it is a StatefulSet or a Deployment.
 fn workload<'a>(
     question: &ExplainQuestion<'a>,
     pod: &PodInfo,

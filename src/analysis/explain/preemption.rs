@@ -11,7 +11,7 @@ use crate::scheduler::reported_stop;
 use crate::snapshot::PodInfo;
 use crate::steps::{Command, Step};
 
-/// The evictions with which the scheduler makes room for the pod, or why it refuses them.
+/// Explains which pods the scheduler would preempt for this pod, or why it refuses to preempt.
 pub(super) fn evictions(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

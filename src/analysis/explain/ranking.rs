@@ -15,17 +15,19 @@ pub(super) struct Ranking {
     pub avoided: Vec<Avoided>,
 }
 
-/// Nodes that have lost for the same reason.
+/// Feasible nodes that rank below the best node because of the same plugin and reason.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Avoided {
     pub plugin: Str,
-    /// Completes "The pod avoids these nodes …". Only the plugins for databases have one.
+    /// The end of the sentence "The pod avoids these nodes …". Only Quorate's database plugins give
+    /// one.
     pub reason: Option<&'static str>,
     pub nodes: Vec<Str>,
 }
 
 impl Ranking {
-    /// Of equal nodes, that of the pod comes first.
+    /// Scores and ranks the feasible nodes. Among nodes with equal scores, the pod's own `node` is
+    /// first.
     pub(super) fn of(
         (framework, profile): Stages<'_>,
         view: &View<'_>,
@@ -52,7 +54,8 @@ impl Ranking {
         }
         let mut lost: BTreeMap<_, Vec<Str>> = BTreeMap::new();
         for at in order.iter().copied().filter(|at| totals[*at] < totals[order[0]]) {
-            // A node gets no points after the step in which it falls behind, so that step counts.
+            // Scoring runs in steps, and a node gets no more points once it has fallen behind. So
+            // the reason is in the first step in which it scores less than the best node.
             let gap = |column: &usize| points(*column, order[0]) - points(*column, at);
             let step = by_step.values().find(|step| step.iter().map(gap).sum::<i64>() > 0);
             if let Some(column) = step.and_then(|step| step.iter().copied().max_by_key(gap)) {

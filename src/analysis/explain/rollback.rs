@@ -1,4 +1,5 @@
-//! Taking back an update that keeps its first pods from running. No healthy member restarts.
+//! Advice to roll back an update whose first new pods do not run. The rollback restarts no healthy
+//! member.
 
 use super::edit::{evict, exists, siblings, stateful_set};
 use super::owner::{guarded, owner_of, undone_later};
@@ -13,7 +14,8 @@ use crate::model::{PodKey, Str};
 use crate::snapshot::{Overlay, PodInfo};
 use crate::steps::{Action, Command, Step, by_hand};
 
-/// A ready sibling, and the revision that all pods of the StatefulSet have that have started.
+/// Returns a ready pod of the same StatefulSet, and its revision. Returns None unless all other
+/// running pods of the StatefulSet have that revision too.
 pub(super) fn working_revision<'a>(
     question: &ExplainQuestion<'a>,
 ) -> Option<(&'a api::Pod, &'a Str)> {
@@ -23,7 +25,8 @@ pub(super) fn working_revision<'a>(
     started.map(revision).all(|it| it == Some(working)).then_some((ready, working))
 }
 
-/// None unless the pod has a new template, and would fit with the one that works.
+/// Returns the advice to roll back. Returns None unless the pod comes from a new template, and
+/// would fit with the old template that the working pods have.
 pub(super) fn change(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -35,7 +38,8 @@ pub(super) fn change(
     Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, steps, nodes) })
 }
 
-/// The same for a pod whose program has started, and may have converted its data.
+/// Like `change`, for a pod whose new version has already run. The rollback is then a manual step,
+/// because that version may have converted the data.
 pub(super) fn after_start(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -47,8 +51,9 @@ pub(super) fn after_start(
     Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, steps, nodes) })
 }
 
-/// For a pod that fits on a node: the change, and its place beside the `first` advice. It comes
-/// first if the update has brought the obstacle, and going on would restart members.
+/// For a pod that fits on a node, returns the rollback and its position in the list of advice: 0 is
+/// before `first`, and 1 is after it. The rollback goes first if the update has caused the
+/// obstacle, and continuing the update would restart members.
 pub(super) fn beside(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -63,7 +68,8 @@ pub(super) fn beside(
         FIELD if old.scheduler_name == new.scheduler_name => return None,
         FIELD => usize::from(new.scheduler_name == SCHEDULER_NAME),
         FAILED_CREATE => usize::from(!is_changed),
-        // A pod that runs has lost its gates, so nothing shows whether its template had them.
+        // The new template has scheduling gates. Running pods have lost theirs, so it is not known
+        // whether the update added them, and the rollback comes second.
         _ if exists(pod) && !template?.spec.scheduling_gates.is_empty() => 1,
         _ => return None,
     };
@@ -92,7 +98,8 @@ fn of_stateful_set(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec
         let edit = kubectl("edit").resource(owner.group(), &owner.kind, &owner.name);
         Step::new(Action::Manual { hints: vec![edit] }, text)
     };
-    // The controller must not create the new pod from the template that it saw last.
+    // Wait until the controller has seen the rollback, or it would recreate the pod from the bad
+    // template.
     let has_seen = Command::check(
         &PodKey::new(pod.key.namespace.clone(), set.name.clone()),
         "statefulset",
@@ -100,7 +107,8 @@ fn of_stateful_set(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec
     );
     let seen = Step::wait(format!("wait until StatefulSet {} has its earlier revision", set.name));
 
-    // It replaces no pod that is not ready, and may wait for any of them.
+    // Evict all pending pods of the bad revision. The controller does not replace a pod that is not
+    // ready, and any of them could block it.
     let others = siblings(question).filter(|it| it.status.phase == "Pending");
     let others = others.filter(|it| revision(it).is_some_and(|it| it != working));
     let stuck = exists(pod).then_some(question.pod).into_iter().chain(others);
@@ -109,7 +117,8 @@ fn of_stateful_set(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec
     Some((guarded(question, pod, &owner, steps), nodes))
 }
 
-/// No dump shows which revision the old pods have, so a person looks it up.
+/// Returns the steps that roll back a Deployment, and the number of nodes that then fit. The steps
+/// are manual, because the input does not show the revision number of the old pods.
 fn of_deployment(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec<Step>, usize)> {
     let name = pod.deployment().filter(|_| !siblings(question).any(api::Pod::is_ready))?;
     let (old, _) = old_pods(question, pod)?.into_iter().find(|(old, _)| old.ready)?;

@@ -1,4 +1,4 @@
-//! A pod that can go to another node, so that the waiting one fits.
+//! Finds a pod that can move to another node, to make room for a pending pod.
 
 use std::sync::Arc;
 
@@ -10,11 +10,11 @@ use crate::model::PodKey;
 use crate::safety::is_recreated;
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
-/// So many pods of a node are tried: each takes two runs of all filters.
+/// The most pods of a node that are tried for a move. Each costs two runs of all filters.
 const PODS_TRIED_MAX: usize = 8;
 
-/// A pod that can leave this node, so that the waiting one fits there; the smallest one that is
-/// enough. Members of databases stay.
+/// Returns the smallest pod that can move off this node and frees enough room for the pending
+/// `pod`. Members of databases are never chosen.
 pub(super) fn movable_from(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -58,8 +58,8 @@ fn fits_without(
     filtered.is_ok_and(|filtered| filtered.feasible.contains(&node))
 }
 
-/// Whether the waiting pod would fit on the node without the pods that are no members, and one of
-/// these can go elsewhere.
+/// Whether the pending pod would fit on the node if all movable pods left, and at least one of them
+/// can start elsewhere. Members of databases are not movable.
 pub(super) fn can_be_freed(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

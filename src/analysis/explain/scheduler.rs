@@ -16,12 +16,12 @@ use crate::groups::admission::NAMESPACE_LABEL;
 use crate::snapshot::PodInfo;
 use crate::steps::{Action, Command, Step};
 
-/// Stands for the plugin in reports.
+/// The field's name, which reports also show as the plugin name for this advice.
 pub(super) const FIELD: &str = "schedulerName";
-/// How much of a misspelled name has to be right.
+/// How similar, from 0 to 1, a name must be to a known one to count as a misspelling of it.
 const SIMILARITY_MIN: f64 = 0.7;
 
-/// What helps if no scheduler seems to run under the name that the pod has.
+/// Returns the advice for a pending pod whose `schedulerName` names no running scheduler.
 pub(super) fn absent(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -57,7 +57,7 @@ pub(super) fn absent(
     }
 }
 
-/// The name that a user may have meant.
+/// Returns the name among `names` that `typed` is most likely a misspelling of, if any is similar.
 pub(super) fn most_similar<'a>(
     typed: &str,
     names: impl IntoIterator<Item = &'a str>,
@@ -70,7 +70,8 @@ pub(super) fn most_similar<'a>(
         .map(|(_, name)| name)
 }
 
-/// If an admission policy has set the name, the template stays as it is and no member restarts.
+/// Returns the steps that hand the pod to kube-scheduler if an admission policy, and not its
+/// template, has assigned it to Quorate. They remove the namespace's label, so no member restarts.
 fn opt_out(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Vec<Step>> {
     let (label, enabled) = NAMESPACE_LABEL;
     let namespace = &pod.key.namespace;
@@ -89,8 +90,8 @@ fn opt_out(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Vec<Step>> {
     Some(vec![Step::patch(text, remove), Step::evict(&pod.key, pod.stored_uid(), None, None)])
 }
 
-/// Hands the pending pods of a StatefulSet to kube-scheduler. The rolling update stays held, so
-/// that no healthy member restarts.
+/// Returns the steps that hand the pending pods of a StatefulSet to kube-scheduler. They leave the
+/// rolling update paused, so that no healthy member restarts.
 fn stand_in(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Vec<Step>> {
     let text = format!("set schedulerName to {DEFAULT_SCHEDULER}");
     let (_, mut steps) = edited(question, pod, text, Some(&json!({FIELD: DEFAULT_SCHEDULER})));
@@ -104,7 +105,8 @@ fn stand_in(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Vec<Step>> 
     Some(steps)
 }
 
-/// Quorate refuses a pod that claims devices, but that says nothing about kube-scheduler.
+/// For a pod of kube-scheduler with resource claims, says that the cause is not known. Quorate's
+/// filters refuse such a pod, but kube-scheduler may not.
 pub(super) fn devices(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     let spec = &question.pod.spec;
     (is_default_scheduler(&spec.scheduler_name) && !spec.resource_claims.is_empty()).then(|| {
@@ -114,8 +116,8 @@ pub(super) fn devices(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<S
     })
 }
 
-/// What Quorate has reported about a pending pod that needs an extender. None if the filters
-/// explain the pod without it.
+/// For a pending pod that depends on a scheduler extender, repeats what Quorate has reported about
+/// it. Returns None if the filters alone explain why the pod is pending.
 pub(super) fn extender(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

@@ -1,5 +1,6 @@
-//! What a spread constraint or an anti-affinity counts. That is often not what its author meant:
-//! its selector also matches a pooler, or it counts an empty zone in which the pod can use no node.
+//! Shows which pods and domains a spread constraint or an anti-affinity counts. That is often not
+//! what its author meant: the selector may also match a pooler, or the constraint may count an
+//! empty zone in which the pod can use no node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -26,11 +27,11 @@ pub(crate) struct SpreadCount {
     pub max_skew: i32,
     /// The number of matching pods in each domain.
     pub domains: BTreeMap<Str, usize>,
-    /// The names of those that belong to other workloads.
+    /// The names of the matching pods that belong to other workloads.
     pub others: BTreeSet<Str>,
     #[serde(skip)]
     other_uids: BTreeSet<Str>,
-    /// The domains that have a node whose lasting taints the pod tolerates.
+    /// The domains that have a node whose taints the pod tolerates. Temporary taints are ignored.
     #[serde(skip)]
     usable: BTreeSet<Str>,
 }
@@ -71,7 +72,8 @@ impl SpreadCount {
     }
 }
 
-/// Racks, or the revisions of a Deployment, have different controllers but one workload.
+/// Whether two pods belong to the same workload. They can have different controllers, as the racks
+/// of a database and the revisions of a Deployment do.
 fn is_peer(pod: &PodInfo, other: &PodInfo, view: &View<'_>) -> bool {
     let owner = |pod: &PodInfo| pod.template.owner.clone().map(|owner| (owner.kind, owner.name));
     let groups = view.memberships(pod);
@@ -81,7 +83,8 @@ fn is_peer(pod: &PodInfo, other: &PodInfo, view: &View<'_>) -> bool {
         || view.memberships(other).into_iter().any(|group| is_shared(group.key))
 }
 
-/// Advice for a pod that would fit if its constraints counted only what they were meant to.
+/// Returns advice for a pod that would fit if its spread constraints did not count pods of other
+/// workloads, or domains whose taints it does not tolerate.
 pub(super) fn miscounted(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -144,7 +147,8 @@ pub(super) fn too_wide(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<
     let cause =
         format!("{}: its anti-affinity also selects other workloads", apart(view, &others)?);
 
-    // Without their labels, these pods still take their room, and keep their own rules.
+    // Simulate a narrower selector by removing these pods' labels. They still use their resources,
+    // and their own anti-affinity still applies.
     let unlabelled = others.iter().map(|Conflict { pod, node, .. }| {
         (Arc::new(PodInfo { labels: Labels::default(), ..PodInfo::clone(pod) }), *node)
     });

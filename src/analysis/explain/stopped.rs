@@ -10,32 +10,34 @@ use crate::model::{all_of, counted};
 use crate::placement::{FailureDomains, GroupStanding, State, Topology};
 use crate::snapshot::{Overlay, PodInfo, View};
 
-/// A database of five members lacks its quorum without three.
+/// The most missing members that a message names. A database of five has lost its quorum at three.
 const PEERS_NAMED_MAX: usize = 4;
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct StoppedDatabase {
-    /// `namespace/name`
+    /// The database's name, as `namespace/name`.
     pub database: String,
     pub because: String,
     /// Whether a member has a node or a volume. Otherwise, the database may never have started.
     #[serde(skip)]
     pub has_run: bool,
-    /// All its requirements, also those that hold.
+    /// The names of all groups of the database, including those that still have their quorum.
     #[serde(skip)]
     pub groups: Vec<String>,
 }
 
-/// The members that a running member lacks for a quorum.
+/// The absent members without which a running member's database has no quorum.
 pub(super) struct GonePeers {
-    /// `a and b`
+    /// Their names as text, such as `db-1 and db-2`.
     pub names: String,
-    /// What to ask about next: one of them, or else their database.
+    /// The argument for the next `quorate why`: an absent member, or the database if none has a
+    /// pod.
     pub first: String,
 }
 
 impl StoppedDatabase {
-    /// Those that have stopped by themselves come before those that only need one of them.
+    /// Returns the stopped databases among these groups. Those that have lost their own quorum come
+    /// before those that have stopped because of a dependency.
     pub(crate) fn among(view: &View<'_>, groups: &[GroupStanding<'_>]) -> Vec<Self> {
         let mut by_database: BTreeMap<String, Vec<&GroupStanding<'_>>> = BTreeMap::new();
         for group in groups {
@@ -62,8 +64,8 @@ impl StoppedDatabase {
 }
 
 impl GonePeers {
-    /// None unless the database of the pod would stay stopped even if all members that run became
-    /// ready. Otherwise, they lack something else. `runs` tells these members.
+    /// Returns the absent members if the pod's database would lack its quorum even with all running
+    /// members ready. Otherwise, the problem is elsewhere. `runs` says whether a member is running.
     pub(super) fn of(
         view: &View<'_>,
         pod: &PodInfo,

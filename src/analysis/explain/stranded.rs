@@ -1,5 +1,6 @@
-//! A member whose new volume is where no node has room, and that has never run. A new volume is
-//! otherwise the last advice. Here it costs nothing, and for a local volume little else helps.
+//! Advice for a member that has never run, and whose new volume was created where no node has room.
+//! Replacing a volume is normally the last resort. Here it loses no data, and for a local volume
+//! little else helps.
 
 use super::located::{NODE, located};
 use super::verdicts::sole;
@@ -13,10 +14,11 @@ use crate::snapshot::PodInfo;
 use crate::steps::Step;
 
 const FIT: &str = "NodeResourcesFit";
-/// So many claims are named. Members rarely have more than data, a log and backups.
+/// The most claims that a message names. Members rarely have more than data, a log and backups.
 const CLAIMS_NAMED_MAX: usize = 3;
 
-/// Says in `changes` that the volume was never used, and puts its replacement first.
+/// If the pod only lacks room near a volume that was never used, says so in `changes`, and puts the
+/// advice to replace that volume first.
 pub(super) fn prefer_new_volume(
     question: &ExplainQuestion<'_>,
     Attempt { pod, verdicts, .. }: &Attempt,
@@ -52,12 +54,13 @@ pub(super) fn prefer_new_volume(
         }
         None => return,
     };
-    // The general advice about the volume assumes that it has data.
+    // Drop the general advice about the volume, because it assumes that the volume has data.
     changes.retain(|change| change.plugin != first.plugin);
     changes.insert(0, first.checked(question, replay));
 }
 
-/// The move to a new volume. None if something other than its data speaks against it.
+/// Returns the steps that give the pod a new volume. If the only objection is a possible loss of
+/// data, returns a manual step. For any other objection, returns None.
 fn new_volume(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -78,7 +81,7 @@ fn new_volume(
         None if pod.is_of("StatefulSet") => "no other member has a copy".to_owned(),
         Some(Err(_)) | None => return None,
     };
-    // No object shows a pod that has filled the volume and is gone, so a person has to decide.
+    // An earlier pod may have filled the volume without leaving a trace, so a person has to decide.
     let claims = all_of(claims, CLAIMS_NAMED_MAX);
     Some(vec![Step::manual(format!(
         "give it a new volume, unless you have copied data into {claims}: set the volume to \
@@ -87,8 +90,8 @@ fn new_volume(
     ))])
 }
 
-/// Whether the objects show that no pod has mounted this claim of a pod without a node. The pod has
-/// never run, so it is enough that the volume was created empty, and after the pod.
+/// Whether the objects prove that no pod has ever mounted this claim of the pending pod. That pod
+/// has never run, so it is enough that the volume was created empty, and later than the pod.
 fn was_never_used(question: &ExplainQuestion<'_>, name: &Str) -> bool {
     let ExplainQuestion { view, objects, pod, .. } = *question;
     let key = PodKey::new(pod.metadata.namespace.clone(), name.clone());

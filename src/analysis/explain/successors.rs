@@ -1,4 +1,4 @@
-//! Pods that only a successor can stand in for: they have ended, or have an outdated template.
+//! Advice for pods that have to be replaced, because they have ended or have an outdated template.
 
 use super::rollback::working_revision;
 use super::{Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, for_nodes};
@@ -11,11 +11,12 @@ use crate::safety::keeps_claims;
 use crate::snapshot::{DISRUPTION_TARGET, PodInfo};
 use crate::steps::{Action, Command, Step, by_hand};
 
-/// These stand for the plugin in reports.
+/// The plugin names under which reports show this advice, although no plugin gives it.
 const ENDED: &str = "Ended";
 const REVISION: &str = "Revision";
 
-/// None if the pod itself can be helped.
+/// Returns the advice for a pod that has ended, or that is stuck with an outdated template. Returns
+/// None for other pods, or if replacing the pod would not help or would lose its claims.
 pub(super) fn advice(
     question: &ExplainQuestion<'_>,
     attempt: &Attempt,
@@ -55,7 +56,8 @@ pub(super) fn advice(
     Ok(Some(found.collect()))
 }
 
-/// Whether the new template, and not the old one, decides what helps.
+/// Whether the advice should be about the pod's replacement (`next`), which has the new template,
+/// instead of the existing pod (`own`).
 fn gains(question: &ExplainQuestion<'_>, own: &Attempt, next: &Attempt) -> bool {
     if question.node.is_some() {
         return !next.feasible.is_empty();
@@ -64,7 +66,8 @@ fn gains(question: &ExplainQuestion<'_>, own: &Attempt, next: &Attempt) -> bool 
     let has_other_scheduler = before != after && !is_default_scheduler(before);
     match next.feasible.is_empty() {
         false => own.feasible.is_empty() || has_other_scheduler,
-        // During an update, the old template can be the one that works.
+        // The new template fits nowhere. Keep the existing pod if it fits, or if its revision is
+        // the one that the running pods have.
         true => {
             own.feasible.is_empty()
                 && working_revision(question).map(|it| it.1) != revision(question.pod)
@@ -72,7 +75,8 @@ fn gains(question: &ExplainQuestion<'_>, own: &Attempt, next: &Attempt) -> bool 
     }
 }
 
-/// A pod whose main container runs may still vote, and may have data in itself.
+/// Returns the step that deletes the pod. The step is manual if the pod's main container runs, so
+/// that it may still vote, or if the pod may hold local data.
 fn removal(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Step {
     let PodKey { namespace, name } = &pod.key;
     let text = format!("delete pod {name}, so that its controller creates a new one");
@@ -106,7 +110,7 @@ fn followed_by(change: SuggestedChange, removal: &Step) -> SuggestedChange {
     SuggestedChange { warning: change.warning, ..longer }.titled(change.change)
 }
 
-/// A pod that has ended, and that nothing waits for.
+/// Returns the advice for a pod that has ended, and whose deletion would not bring a replacement.
 fn left_over(object: &api::Pod, pod: &PodInfo) -> SuggestedChange {
     let text = match has_successor(pod) {
         Err(NoSuccessor::NoController) => "create it again if you need it: it has no controller",
@@ -117,7 +121,7 @@ fn left_over(object: &api::Pod, pod: &PodInfo) -> SuggestedChange {
     SuggestedChange::new(ENDED, ending(object), steps, 0)
 }
 
-/// `it has ended (Failed, OutOfcpu: …)`
+/// Describes how the pod has ended, for example `it has ended (Failed, OutOfcpu: …)`.
 fn ending(pod: &api::Pod) -> String {
     let api::PodStatus { phase, reason, message, .. } = &pod.status;
     let disruption = pod.condition(DISRUPTION_TARGET).filter(|it| it.status == "True");

@@ -1,4 +1,4 @@
-//! One thing that helps a pod, and the check that it passes before anybody sees it.
+//! A change that would help a pod, and the safety check that it passes before it is shown.
 
 use serde::Serialize;
 
@@ -12,7 +12,7 @@ use crate::steps::{Action, Command, Step, connect, guard, summary};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct SuggestedChange {
-    /// Whose refusals it ends.
+    /// The plugin whose refusal this change removes.
     pub plugin: Str,
     /// Why the pod does not fit on these nodes.
     pub cause: String,
@@ -22,7 +22,7 @@ pub struct SuggestedChange {
     /// How many nodes the pod would fit on.
     pub nodes: usize,
     pub steps: Vec<Step>,
-    /// What the change costs.
+    /// A warning about the side effects of the change.
     pub warning: Option<String>,
     /// Why the change is not safe now. Its commands are then left out.
     pub blocked_by: Option<String>,
@@ -47,16 +47,17 @@ impl SuggestedChange {
         Self { change, ..self }
     }
 
-    /// Whether running pods restart because of it.
+    /// Whether this change restarts running pods.
     pub(super) fn restarts_pods(&self) -> bool {
         self.steps.iter().any(
             |step| matches!(&step.action, Action::Patch { restarts, .. } if !restarts.is_empty()),
         )
     }
 
-    /// The change if its steps are safe, or else what is in their way.
+    /// Replays the steps. If they are unsafe, returns the change without commands, and with the
+    /// reason.
     pub(super) fn checked(self, question: &ExplainQuestion<'_>, replay: &Replay<'_>) -> Self {
-        // The steps were made for a pending pod, and must not touch one that runs.
+        // The steps assume a pending pod, so drop them if the pod has a node.
         if question.node.is_some() {
             return Self { command: None, steps: Vec::new(), ..self };
         }
@@ -73,8 +74,8 @@ impl SuggestedChange {
         }
     }
 
-    /// Lets the commands start only while the pod is as it is now: the same, and not running yet
-    /// or not ready. A change that a tool would revert gets no commands.
+    /// Adds guards, so that the commands run only while the pod is still the same one, and is still
+    /// not running or not ready. If Argo CD or Flux would revert the change, it gets no commands.
     pub(super) fn guard(&mut self, question: &ExplainQuestion<'_>) {
         if let Some(revert) = self.steps.iter().find_map(|step| step.revert.as_ref()) {
             self.change = format!("{}. {revert}", self.change);
@@ -95,7 +96,7 @@ impl SuggestedChange {
 
     pub(super) fn connect(&mut self, flags: &[String]) {
         connect(&mut self.steps, flags);
-        // A plugin from another crate gives its command as text.
+        // Keep the old command if the steps have none: a plugin from another crate gives only text.
         self.command = command_line(&self.steps).or(self.command.take());
     }
 }

@@ -10,17 +10,18 @@ use crate::placement::{FailureDomains, Topology};
 use crate::plugins::SPREADING;
 use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, View};
 
-/// Domains of one level.
+/// The domains of one level that a pod avoids because they have members of its database.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct TakenDomains {
-    /// The node label.
+    /// The node label that defines the level, such as `topology.kubernetes.io/zone`.
     pub level: Str,
-    /// How many members each of them has.
+    /// The number of members in each avoided domain.
     pub members: BTreeMap<Str, usize>,
 }
 
 impl TakenDomains {
-    /// The widest level with domains that have members, and that the database plugins close.
+    /// Finds the widest level at which Quorate's spreading plugins keep the pod out of domains that
+    /// have other members, and returns those domains.
     pub(super) fn of(
         view: &View<'_>,
         pod: &PodInfo,
@@ -38,8 +39,9 @@ impl TakenDomains {
         let hosts: NodeSet = others().map(|member| member.node).collect();
         let feasible: NodeSet = feasible.iter().copied().collect();
         FailureDomains::of(view, &Topology::default()).levels.iter().find_map(|level| {
-            // If only the hosts of members are rejected, the rest of a zone is closed for other
-            // reasons.
+            // A domain counts if the spreading plugins reject all of it. It also counts if no node
+            // in it fits and they reject a node without a member. If they reject only the members'
+            // own hosts, the rest of the zone is refused for other reasons.
             let is_rejected = |domain: &Domain| {
                 let nodes = || level.column.nodes(*domain).iter().copied();
                 nodes().all(|node| rejected.contains(node))

@@ -1,4 +1,4 @@
-//! Tests of explaining: small clusters, one pod, and what is said of it.
+//! Tests of the explanation of one pod in a small cluster.
 
 mod advice;
 
@@ -39,7 +39,7 @@ fn explain_in(snapshot: &Snapshot, pod: &api::Pod) -> Explanation {
     explain(&question).unwrap()
 }
 
-/// The changes with the number of nodes that each opens.
+/// Returns the text of each suggested change, with the number of nodes that the pod then fits on.
 fn changes(report: &Explanation) -> Vec<(&str, usize)> {
     report.unblock.iter().map(|change| (&*change.change, change.nodes)).collect()
 }

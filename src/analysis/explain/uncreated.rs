@@ -11,16 +11,19 @@ use crate::model::{PodKey, Quantity};
 use crate::snapshot::PodInfo;
 use crate::steps::{Command, Step};
 
-/// The reason of such events, and the name of this obstacle in reports.
+/// The reason of the event that a controller sends if it cannot create a pod. Reports also use it
+/// as the name of this obstacle.
 pub(super) const FAILED_CREATE: &str = "FailedCreate";
-/// The obstacle of a pod that waits for a lower ordinal.
+/// The name that reports use for the obstacle that a StatefulSet waits for a lower ordinal.
 pub(super) const IN_ORDER: &str = "podManagementPolicy";
-/// What messages of controllers have before the answer of the API server.
+/// The phrases that precede the API server's error in a controller's event message.
 const INTRODUCTIONS: &[&str] = &["failed error: ", "Error creating: "];
-/// The value of a new PriorityClass. Pods without a class have 0, and system pods 2 billion.
+/// The value to suggest for a new PriorityClass. Pods without a class have 0, and system pods 2
+/// billion.
 const PRIORITY: i32 = 1_000_000;
 
-/// Why the API server rejects a pod that does not exist yet; none if it was not tried.
+/// Returns the API server's error from the newest `FailedCreate` event of the pod's controller, or
+/// None if there is no such event.
 pub fn refusal<'a>(events: &'a [Event], pod: &Pod) -> Option<&'a str> {
     let owner = pod.metadata.controller()?;
     let is_about = |event: &&Event| {
@@ -30,13 +33,13 @@ pub fn refusal<'a>(events: &'a [Event], pod: &Pod) -> Option<&'a str> {
             && object.kind == owner.kind
             && object.name == owner.name
     };
-    // The API server lists events by name, which ends with the time of the first one.
+    // Take the newest event. An event's name ends with the time of its first occurrence.
     let event = events.iter().filter(is_about).max_by_key(|event| &event.metadata.name)?;
     let answers = INTRODUCTIONS.iter().filter_map(|text| event.message.split_once(text));
     Some(answers.map(|(_, answer)| answer).next().unwrap_or(&event.message))
 }
 
-/// What makes the API server accept the pod.
+/// For a pod that the API server has refused to create, returns the change that gets it accepted.
 pub(super) fn change(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -57,7 +60,7 @@ pub(super) fn change(
     Some(SuggestedChange::new(FAILED_CREATE, cause, steps, nodes))
 }
 
-/// Why a StatefulSet that has other pods has not created this one.
+/// Explains why a StatefulSet that has other pods has not created this one.
 pub(super) fn held_back(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -116,11 +119,12 @@ fn not_updated(question: &ExplainQuestion<'_>) -> usize {
     outdated.count()
 }
 
-/// The cause, the change and the command.
+/// The cause of a refusal, the text of the advice, and the command that carries it out.
 type Found = (String, String, Command);
 
-/// `exceeded quota: NAME, requested: cpu=1,memory=2Gi, used: …, limited: …`. An update goes
-/// on to delete the `others`, so the quota gets room for their successors too.
+/// Parses an error like `exceeded quota: NAME, requested: cpu=1,memory=2Gi, used: …, limited: …`,
+/// and advises a higher quota. It leaves room for `others` more pods, which the running update will
+/// replace next.
 fn quota(problem: &str, pod: &PodInfo, others: usize) -> Option<Found> {
     let (name, amounts) = problem.strip_prefix("exceeded quota: ")?.split_once(", requested: ")?;
     let (requested, amounts) = amounts.split_once(", used: ")?;
@@ -163,7 +167,8 @@ fn priority_class(problem: &str) -> Option<Found> {
     ))
 }
 
-/// `error looking up service account NAMESPACE/NAME: …`
+/// Parses an error like `error looking up service account NAMESPACE/NAME: …`, and advises creating
+/// that ServiceAccount.
 fn service_account(problem: &str, pod: &PodInfo) -> Option<Found> {
     let (account, _) =
         problem.strip_prefix("error looking up service account ")?.split_once(": ")?;

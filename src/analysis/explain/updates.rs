@@ -11,12 +11,13 @@ use crate::model::{PodKey, Str};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
 use crate::steps::{Command, Step};
 
-/// Stands for the plugin in reports.
+/// The plugin name under which reports show this advice, although no plugin gives it.
 pub(super) const UPDATE: &str = "RollingUpdate";
-/// So many old pods are tried: each takes a run of all filters.
+/// The most old pods whose removal is tried. Each costs a run of all filters.
 const PODS_TRIED_MAX: usize = 4;
 
-/// The update of a Deployment stops no old pod before this new one is ready, which needs its place.
+/// Explains a deadlocked Deployment update: the new pod needs the place of an old pod, which the
+/// Deployment stops only after the new one is ready.
 pub(super) fn surge(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     let view = question.view;
     let old = old_pods(question, pod)?;
@@ -29,7 +30,8 @@ pub(super) fn surge(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sug
     Some(SuggestedChange { nodes, ..stop_old_pod_first(question, pod, cause)? })
 }
 
-/// The pod has a node, but cannot attach a volume that a pod on another node uses.
+/// Explains a pod that has a node, but cannot attach a `ReadWriteOnce` volume because a pod on
+/// another node uses it.
 pub(super) fn held_volume(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -64,7 +66,8 @@ pub(super) fn held_volume(
     Some(SuggestedChange::new("VolumeAttachment", cause, vec![step], 0))
 }
 
-/// The pods of other ReplicaSets of the same Deployment. None if it has stopped one already.
+/// Returns the pods of the Deployment's other ReplicaSets. Returns None if the Deployment has
+/// already stopped a pod, so that it has fewer than its replicas.
 pub(super) fn old_pods<'a>(
     question: &ExplainQuestion<'a>,
     pod: &PodInfo,
@@ -87,7 +90,8 @@ pub(super) fn old_pods<'a>(
     is_complete.then_some(all)
 }
 
-/// The strategy is no part of the template, so its change starts no second update.
+/// Advises a strategy with which the Deployment stops an old pod first. The strategy is not part of
+/// the pod template, so changing it starts no second update.
 fn stop_old_pod_first(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

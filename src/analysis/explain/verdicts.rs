@@ -1,4 +1,4 @@
-//! What each stage says of each node by itself.
+//! Runs each plugin independently on all nodes, to find every reason why a node refuses a pod.
 
 use std::collections::BTreeMap;
 use std::iter::once;
@@ -8,7 +8,7 @@ use crate::model::{CORDONED, Str, Taint};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-/// About nodes that every filter passes.
+/// The reason for nodes that pass every filter, but are reserved for nominated pods.
 const NOMINATED_REASON: &str = "node(s) are set aside for pods of equal or higher priority";
 
 /// One stage and the nodes that it refuses.
@@ -18,7 +18,8 @@ pub(super) struct StageVerdict {
     pub subject: Subject,
     pub nodes: NodeSet,
     pub reasons: BTreeMap<Str, NodeSet>,
-    /// It keeps the pod from being looked at, whatever the nodes.
+    /// Whether this is a gate, such as a scheduling gate, that keeps the pod from being scheduled
+    /// at all.
     pub is_gate: bool,
 }
 
@@ -62,7 +63,8 @@ pub(super) fn verdicts(
         prepared.narrow(view, &mut inside);
         let mut passing = inside.clone();
         found.iter().for_each(|verdict| passing.difference_with(&verdict.nodes));
-        // Nodes outside a narrowing are refused by whoever named the others.
+        // If PreFilter has limited the pod to some nodes, blame the remaining ones on the plugins
+        // that set the limit.
         let mut outside = present.clone();
         outside.difference_with(&inside);
         found.iter().for_each(|verdict| outside.difference_with(&verdict.nodes));
@@ -84,7 +86,8 @@ pub(super) fn verdicts(
     Ok(found)
 }
 
-/// Takes those nodes out of `passing` that a filter refuses only because others are better.
+/// Finds the nodes in `passing` that a filter refuses only because other nodes are better. Adds
+/// these refusals to `found`, and removes the nodes from `passing`.
 fn add_comparisons(
     found: &mut Vec<StageVerdict>,
     passing: &mut NodeSet,
@@ -119,7 +122,8 @@ fn add_comparisons(
     Ok(())
 }
 
-/// A cordoned node also has a taint. Both are one cause.
+/// A cordoned node also has the `unschedulable` taint. Removes the refusal for that taint, so that
+/// the cordon is reported only once.
 fn merge_cordons(found: &mut Vec<StageVerdict>, pod: &PodInfo, view: &View<'_>) {
     let Some(cordoned) = found.iter().find(|one| one.subject == Subject::Cordon) else {
         return;

@@ -1,4 +1,4 @@
-//! A pod whose volume is where the pod cannot go.
+//! Advice for a pod that cannot run on any of the nodes that reach its volume.
 
 use super::conflicts::{Conflict, PODS_NAMED_MAX, conflicts, domain_name};
 use super::located::{Located, NODE, located};
@@ -18,7 +18,7 @@ use crate::safety::{Blocker, WITHOUT_SOURCE, groups_of, host_without_label, is_l
 use crate::snapshot::{NodeInfo, NodeSet, PodInfo, View};
 use crate::steps::{Step, by_hand};
 
-/// A change that is reported for the plugin that checks volumes.
+/// Creates a suggested change under the name of the plugin that checks volumes.
 pub(super) fn change(
     question: &ExplainQuestion<'_>,
     cause: String,
@@ -28,7 +28,8 @@ pub(super) fn change(
     SuggestedChange::new(plugin.map_or("", |plugin| plugin), cause, steps, 1)
 }
 
-/// A volume that no working node reaches. Its data is intact, unless its only host is gone.
+/// Explains a pod whose volume no working node can reach. The data is assumed to be intact, unless
+/// the volume's only host has been deleted.
 pub(super) fn unavailable(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -65,7 +66,8 @@ pub(super) fn unavailable(
     Some(change(question, cause, vec![step]))
 }
 
-/// No other node can stand in for the host of a local volume.
+/// Returns the advice for a local volume whose host is unavailable. It never suggests another node,
+/// because only that host has the data.
 fn await_host(outage: Outage, pod: &PodInfo) -> Step {
     let outage = Outage { zone: None, ..outage };
     let mut step = outage.step(pod);
@@ -79,7 +81,7 @@ fn await_host(outage: Outage, pod: &PodInfo) -> Step {
     step
 }
 
-/// What helps if the data of the pod is gone. `restore` is what would bring it back.
+/// Returns the advice for a pod whose volume is gone. `restore` says how to get the volume back.
 pub(super) fn lost(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -87,7 +89,7 @@ pub(super) fn lost(
     cause: String,
     restore: &str,
 ) -> SuggestedChange {
-    // A backup is older than the copies of the members that may still serve.
+    // Suggest a backup only if the remaining members may not serve, because their data is newer.
     let groups = groups_of(question.view, &replay.domains, pod);
     let restore = match groups.iter().any(|it| it.established.is_some() && !it.is_down()) {
         true => restore.to_owned(),
@@ -97,8 +99,8 @@ pub(super) fn lost(
         .unwrap_or_else(|| change(question, cause, vec![Step::manual(restore)]))
 }
 
-/// A volume that a StorageClass has created without regard to the pod, in a place that the rules of
-/// the pod forbid. Nothing shows whether the volume has data, so a person has to delete it.
+/// Explains a volume that was provisioned without regard to the pod, in a place that the pod's
+/// rules forbid. Deleting it is a manual step, because nothing shows whether it has data.
 pub(super) fn misplaced(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -131,7 +133,7 @@ pub(super) fn misplaced(
     Some(SuggestedChange { nodes, ..change(question, cause, vec![by_hand(text, &procedure)]) })
 }
 
-/// Why a volume was created without regard to its pod, and what prevents this the next time.
+/// Returns why a volume was created without regard to its pod, and how to prevent that next time.
 fn why_misplaced(
     view: &View<'_>,
     pod: &PodInfo,
@@ -155,7 +157,8 @@ fn why_misplaced(
     (!volume.nodes.contains(selected)).then_some((reason, WITHOUT_SOURCE))
 }
 
-/// Whether the pod would refuse even the nodes that it accepts if they were beside its volume.
+/// Whether the pod's node affinity rules out the volume's location, so that no new node can help.
+/// To test this, each node that the pod accepts is relabelled as if it were in that location.
 fn contradicts_affinity(view: &View<'_>, pod: &PodInfo, volume: &Located<'_>) -> bool {
     let terms = volume.volume.affinity.as_ref();
     let Some((key, values)) = terms.and_then(|terms| terms.demanded_label()) else { return false };
@@ -176,7 +179,8 @@ fn contradicts_affinity(view: &View<'_>, pod: &PodInfo, volume: &Located<'_>) ->
         })
 }
 
-/// A new volume on one of these nodes, which only the old volume keeps the pod from.
+/// Returns the advice to replace the pod's volume, for `nodes` that refuse the pod only because
+/// they cannot reach that volume.
 pub(super) fn elsewhere(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -202,8 +206,8 @@ pub(super) fn elsewhere(
     Some(SuggestedChange { nodes: nodes.len(), ..change })
 }
 
-/// The steps that give a member a new volume, or why not and what to do `instead`. None if the pod
-/// is no pending member with others to copy from.
+/// Returns the steps that give a member a new volume. If that is unsafe, returns the reason and the
+/// advice `instead`. Returns None unless the pod is a pending member with placed siblings.
 pub(super) fn replacement(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -230,7 +234,8 @@ pub(super) fn replacement(
     })
 }
 
-/// The cause, if anti-affinity or a spread constraint keeps the pod from its volume.
+/// Returns the cause as text if anti-affinity, a spread constraint or a taint keeps the pod off all
+/// nodes that reach its volume.
 pub(super) fn refusal_there(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -256,7 +261,7 @@ pub(super) fn refusal_there(
             let cause = format!("{there}, where its spread over {keys} allows no more pods");
             spread_keys(pod).next().map(|_| cause)
         }
-        // A node that is down or cordoned has its own words.
+        // Skip nodes that are not ready or cordoned, because other advice explains their taints.
         Subject::Taints => {
             let nodes = volume.nodes.iter().map(|node| view.nodes().info(node));
             let open = nodes.filter(|node| !node.is_not_ready() && !node.is_cordoned());
@@ -291,7 +296,8 @@ pub(super) fn is_place_taken(
     })
 }
 
-/// `node n3 has the taint node.kubernetes.io/disk-pressure:NoSchedule`
+/// Names the node's taints that the pod does not tolerate, for example
+/// `node n3 has the taint node.kubernetes.io/disk-pressure:NoSchedule`.
 pub(super) fn taints_against(pod: &PodInfo, node: &NodeInfo) -> Option<String> {
     let repels = |taint: &&Taint| has_untolerated_taint(std::slice::from_ref(*taint), &pod.spec);
     let taints: Vec<&Taint> = node.taints.iter().filter(repels).collect();
@@ -311,7 +317,8 @@ fn whereabouts(view: &View<'_>, volume: &Located<'_>) -> String {
     format!("the volume of claim {} is {}", volume.claim, volume.place(view))
 }
 
-/// `Pod a is there already, and the two must not share a zone`
+/// Describes the conflicts, for example
+/// `Pod a is there already, and the two must not share a zone`.
 fn already_there(others: &[Conflict]) -> Option<String> {
     let domain = domain_name(others)?;
     let names = all_of(others.iter().map(|other| &other.pod.key.name), PODS_NAMED_MAX);

@@ -1,4 +1,4 @@
-//! Why a pod waits for a safer place, or for the pods that leave one.
+//! Explains a pod that waits for a safer node, or for preempted pods to leave a node.
 
 use std::sync::Arc;
 
@@ -13,10 +13,11 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 use crate::steps::Step;
 use crate::waiting::{Landing, Obstacle, Question, how_to_end, in_words};
 
-/// So many pods are named.
+/// The most pods that a message names.
 const PODS_NAMED_MAX: usize = 3;
 
-/// Quorate holds the pod back from a node, because another place would be safer.
+/// Explains a pod that Quorate does not bind yet, because it waits for a safer node or first
+/// preempts pods to get one.
 pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     let view = question.view;
     let domains = FailureDomains::of(view, &Topology::default());
@@ -49,7 +50,7 @@ pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sugg
     Some(SuggestedChange::new(&plugin, cause, steps, 1))
 }
 
-/// The pod gets a node once these pods have left it.
+/// Returns the advice to wait until the preempted `victims` have left `node`.
 pub(super) fn of_victims(
     view: &View<'_>,
     pod: &PodInfo,
@@ -72,7 +73,8 @@ pub(super) fn of_victims(
     SuggestedChange::new(PREEMPTION, cause, steps, 1)
 }
 
-/// A sentence about the node that Quorate has asked an autoscaler for, on behalf of a pending pod.
+/// If Quorate has asked an autoscaler for a node for this pending pod, returns a sentence about
+/// that request or its refusal.
 pub(super) fn node_request(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<String> {
     if question.node.is_some() {
         return None;

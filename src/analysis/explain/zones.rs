@@ -22,7 +22,8 @@ pub struct Zone {
 }
 
 impl Explanation {
-    /// The zones by name; none if the nodes have no labels for zones.
+    /// Summarizes each zone for the pod, sorted by name. The result is empty if no node has a zone
+    /// label.
     pub(super) fn zones(
         view: &View<'_>,
         pod: &PodInfo,

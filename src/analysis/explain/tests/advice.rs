@@ -1,4 +1,5 @@
-//! Each plugin that can refuse a pod has advice. Whoever follows it gets the pod placed.
+//! Tests that each plugin that can refuse a pod has advice, and that following it gets the pod
+//! placed.
 
 use std::collections::BTreeSet;
 
@@ -15,11 +16,11 @@ use crate::testing::{NodeBuilder, PodBuilder, node, pod, selector};
 
 /// A pod that fits nowhere.
 struct Case {
-    /// What refuses it.
+    /// The plugin that refuses the pod.
     plugin: &'static str,
     nodes: Vec<NodeBuilder>,
     placed: Vec<PodBuilder>,
-    /// What else is in the cluster.
+    /// Adds the other objects that the case needs to the cluster.
     with: fn(&mut Snapshot),
     pod: PodBuilder,
     advice: &'static str,
@@ -318,7 +319,8 @@ fn every_plugin_that_can_refuse_a_pod_has_advice_that_helps() {
         case.check();
     }
     let refuses = |point: &Point| matches!(point, Point::Filter | Point::PreEnqueue);
-    // These choose among nodes and always leave one.
+    // These filters need no advice: they only narrow the choice, and always leave at least one
+    // node.
     let choosing = ["ClaimsFit", "GroupLookAhead", "RoomLookAhead"];
     let registry = registry();
     let refusing = registry.iter().filter(|plugin| plugin.points.iter().any(refuses));
