@@ -1,4 +1,4 @@
-//! Which pods the webhook sends to Quorate, and which pods another scheduler gets after all.
+//! Decides which pods the webhook assigns to Quorate, and finds those that it has missed.
 
 use crate::api::hold::HOLD;
 use crate::api::{Pod, is_default_scheduler, limits};
@@ -10,7 +10,8 @@ use crate::snapshot::{PodInfo, View};
 
 /// Recognizes the pods of databases, also before they exist.
 pub(crate) struct DatabasePods {
-    /// Pods that mount the claim of a member first. The claim may not be known yet.
+    /// Selectors for pods that mount a member's claim before the member does. These pods are
+    /// recognized by their labels, because the claim may not be known yet.
     first_consumers: Vec<Selector>,
 }
 
@@ -21,8 +22,8 @@ impl DatabasePods {
         Self { first_consumers: selectors.collect() }
     }
 
-    /// Whether a pod belongs to a database, and its owner has not opted out. A hold works only as a
-    /// pod of kube-scheduler.
+    /// Whether a pod belongs to a database, and its owner has not opted out. Hold pods are
+    /// excluded, because they reserve room only if kube-scheduler is their scheduler.
     pub(crate) fn include(&self, view: &View<'_>, pod: &Pod) -> bool {
         let labels = &pod.metadata.labels;
         !labels.contains_key(BREAK_GLASS_LABEL)
@@ -31,7 +32,8 @@ impl DatabasePods {
                 || !view.memberships(&PodInfo::of_object(pod)).is_empty())
     }
 
-    /// The pods that the webhook would send to Quorate now, but that kube-scheduler has got.
+    /// Returns the pods that the webhook would assign to Quorate now, but that still name the
+    /// default scheduler.
     pub(crate) fn missed<'a>(&self, view: &View<'_>, pods: &'a [Pod]) -> Vec<&'a Pod> {
         let (key, value) = NAMESPACE_LABEL;
         let is_missed = |pod: &&Pod| {

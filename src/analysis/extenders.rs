@@ -1,4 +1,5 @@
-//! Pods that depend on other parts of scheduling: extenders, and webhooks that rename schedulers.
+//! Finds pods that depend on scheduler extenders, and pods whose `schedulerName` a webhook has
+//! changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,15 +8,16 @@ use crate::api::{Object, Objects, Pod, ResourceList, is_default_scheduler};
 use crate::model::{PodKey, Str, is_extended_resource_name};
 use crate::snapshot::{Extenders, PodInfo};
 
-/// Marks pods as the daemon does. Those that are older than an extender have no mark yet.
+/// Annotates the pods that need an extender, as the running scheduler does. Pods that were created
+/// before the extender was configured lack that annotation.
 pub(crate) fn mark_pods(pods: &mut [Pod], extenders: &Extenders) {
     for pod in pods.iter_mut().filter(|pod| extenders.have_a_say(&PodInfo::of_object(pod))) {
         pod.metadata.annotations.insert(NEEDS_EXTENDER.into(), "true".into());
     }
 }
 
-/// The pods that run although no node has a resource that they request, each with that resource.
-/// Their scheduler leaves it to an extender.
+/// Returns the placed pods that request an extended resource which no node offers, each with that
+/// resource. Their scheduler must have left the resource to an extender.
 pub(crate) fn managed_requests(objects: &Objects) -> Vec<(&Pod, &Str)> {
     let offered = objects.nodes.iter().flat_map(|node| node.status.allocatable.keys());
     let offered: BTreeSet<&Str> = offered.collect();
@@ -33,8 +35,8 @@ pub(crate) fn managed_requests(objects: &Objects) -> Vec<(&Pod, &Str)> {
     managed
 }
 
-/// Removes the requests that an extender or a DeviceClass grants, and notes their pods among the
-/// gaps. Returns the resources that no node shows.
+/// Removes requests for resources that an extender or a DeviceClass provides, and records the
+/// affected pods in `objects.gaps`. Returns those of the resources that no node offers.
 pub(crate) fn forget_managed_resources(objects: &mut Objects) -> BTreeSet<Str> {
     let managed: BTreeSet<(Str, Str)> = managed_requests(objects)
         .into_iter()
@@ -63,8 +65,9 @@ pub(crate) fn forget_managed_resources(objects: &mut Objects) -> BTreeSet<Str> {
     managed.into_iter().map(|(_, resource)| resource).collect()
 }
 
-/// The pods whose StatefulSet names this scheduler, by the other scheduler that they have. The
-/// default scheduler does not count: such pods are older than the template.
+/// Finds pods whose StatefulSet names `scheduler`, but that name another scheduler themselves, and
+/// groups them by that name. Pods with the default scheduler are skipped, because they are just
+/// older than the template.
 pub(crate) fn renamed(objects: &Objects, scheduler: &str) -> BTreeMap<Str, Vec<PodKey>> {
     let sets = objects.stateful_sets.iter().filter(|set| {
         set.spec.template.as_ref().is_some_and(|template| template.spec.scheduler_name == scheduler)

@@ -1,4 +1,5 @@
-//! Questions asked of a cluster's picture, and of recorded decisions.
+//! Analyses that answer questions about a snapshot of a cluster, such as the audit, explanations
+//! and plans, and the comparison with kube-scheduler's recorded decisions.
 
 #[cfg(feature = "kubernetes")]
 pub(crate) mod assignment;

@@ -1,4 +1,5 @@
-//! The status of a policy: how well its groups are placed, and whether it does what it says.
+//! Computes the status of a PlacementPolicy: how safely its groups are placed, and whether the
+//! policy works as written.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,38 +13,40 @@ use crate::placement::map::DECLARED;
 use crate::placement::{ClusterStanding, FailureDomains, Gap, GroupStanding, Rating, Stops};
 use crate::snapshot::{NamespaceScope, PodQuery, View};
 
-/// A status names so many levels that were given up; an object has to stay small.
+/// The most entries in `status.degraded`. The limit keeps the object small.
 pub const DEGRADED_MAX: usize = 100;
-/// A status names so many groups at risk, as many as a person reads.
+/// The most groups at risk that `status.worst` lists. People do not read more.
 pub const WORST_MAX: usize = 20;
-/// A group at risk names so many domains.
+/// The most domains that the status names for each group at risk.
 pub const LOST_BY_MAX: usize = 8;
 
-/// The level of domains that were declared and are no label's.
+/// The level that the status shows for a domain that users have declared, and no node label
+/// defines.
 const DECLARED_DOMAIN: &str = "declared domain";
 
-/// What the groups of one policy come to.
+/// The totals over all groups of one policy, from which its status is built.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Figures {
     groups: u32,
     members: u32,
     lost_by_one_domain: u32,
-    /// The other groups that are not known to be safe.
+    /// The number of groups that are not known to be safe, apart from those in
+    /// `lost_by_one_domain`.
     unproven: u32,
     /// Why the first group that is down does not serve.
     down: Option<String>,
-    /// What is not known about the first group with a gap.
+    /// A message about the first group for which a fact is missing.
     unknown: Option<String>,
     degraded: Vec<DegradedLevel>,
     worst: Vec<GroupAtRisk>,
 }
 
-/// A group at risk, with what orders it among its like.
+/// A group at risk, with the keys by which `status.worst` is sorted.
 #[derive(Clone, Debug, PartialEq)]
 struct GroupAtRisk {
-    /// Whether nothing but its size is at fault.
+    /// Whether the group can lose no member, so that no placement would make it safe.
     untolerant: bool,
-    /// The place of the level, the widest first.
+    /// The position of the level whose failure stops the group. Wider levels have lower numbers.
     rank: usize,
     lost_by: usize,
     group: WorstGroup,
@@ -53,7 +56,7 @@ struct GroupAtRisk {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PolicyProblem {
     Invalid(PolicyError),
-    /// No profile has the base `database`.
+    /// No scheduler profile has the base `database`, so nothing applies policies.
     Unused,
     /// No node has the labels of these levels.
     UnknownLevels(Vec<Str>),
@@ -80,7 +83,8 @@ impl PolicyProblem {
         }
         let spec = policies.spec(policy)?;
         if let Some(defaults) = policies.defaults().filter(|_| !spec.has_selector()) {
-            // Defaults are ready before the first database: `helm install --wait` waits for that.
+            // A policy with defaults needs no matching pods. It must be ready before the first
+            // database exists, because `helm install --wait` waits for it.
             let name = &defaults.metadata.name;
             if *name != policy.name {
                 return Some(Self::Overridden(Source::ClusterPolicy(name.clone())));
@@ -90,7 +94,8 @@ impl PolicyProblem {
                 true => Source::ClusterPolicy(policy.name.clone()),
                 false => Source::Policy(policy.name.clone()),
             };
-            // A policy can apply to some members, while their group follows the others.
+            // No group follows the policy. That is not a problem if the policy still applies to the
+            // pods that it selects, and their group follows the policy of its other members.
             let other = other_policy(view, policy, spec);
             if other != Some(own) {
                 return Some(other.map_or(Self::NoPods, Self::Overridden));
@@ -101,7 +106,7 @@ impl PolicyProblem {
         (!unknown.is_empty() && !domains.levels.is_empty()).then_some(Self::UnknownLevels(unknown))
     }
 
-    /// Its name in the condition `Ready`.
+    /// Returns the reason that the policy's `Ready` condition shows for this problem.
     fn reason(&self) -> &'static str {
         match self {
             Self::Invalid(_) => "Invalid",
@@ -147,7 +152,8 @@ impl fmt::Display for PolicyProblem {
     }
 }
 
-/// The policy that counts for the pods which another one selects; none if it selects none.
+/// Returns the policy or preset that actually applies to the first pod that `policy` selects, or
+/// None if it selects no member.
 fn other_policy(view: &View<'_>, policy: &PodKey, spec: &PlacementPolicySpec) -> Option<Source> {
     let selector = spec.selector.compile().ok()?;
     let scope = match policy.namespace.is_empty() {
@@ -193,7 +199,7 @@ pub fn figures(view: &View<'_>, domains: &FailureDomains) -> BTreeMap<PodKey, Fi
     figures
 }
 
-/// The status of a policy. A condition that goes on keeps the time at which it began.
+/// Builds the status of a policy. A condition whose status is unchanged keeps its transition time.
 pub fn status(
     meta: &ObjectMeta,
     before: &PlacementPolicyStatus,
@@ -215,7 +221,8 @@ pub fn status(
     };
     let ready = match problem {
         None => condition("Ready", "True", "InEffect", "the policy is in effect".to_owned()),
-        // A policy comes before its database, and `helm --wait` and Flux wait until it is ready.
+        // A policy without pods is still ready. It is often installed before its database, and
+        // `helm --wait` and Flux wait for it to be ready.
         Some(problem @ PolicyProblem::NoPods) => {
             condition("Ready", "True", problem.reason(), problem.to_string())
         }
@@ -267,7 +274,9 @@ impl Figures {
             self.unknown.get_or_insert_with(|| format!("{name}: {gap}"));
         }
 
-        // The daemon's permission for custom resources is optional, so only the condition names it.
+        // An unreadable custom resource does not count the group as at risk, because the
+        // scheduler's permission to read them is optional. Only the `Degraded` condition mentions
+        // it.
         let hides_risk = |gap: &Gap| !matches!(gap, Gap::CustomResource { .. });
         if let Some(risk) = GroupAtRisk::of(standing, stops, name) {
             self.lost_by_one_domain = self.lost_by_one_domain.saturating_add(1);
@@ -279,7 +288,8 @@ impl Figures {
 }
 
 impl GroupAtRisk {
-    /// The widest domains that take the quorum alone; none if no domain does.
+    /// Returns the group with the domains whose failure alone certainly stops it, at the widest
+    /// level that has any. Returns None if no single domain stops it.
     fn of(standing: &GroupStanding<'_>, stops: &Stops<'_>, group: Str) -> Option<Self> {
         let certain = stops.all().iter().filter(|stop| stop.is_certain);
         let widest = certain.clone().min_by_key(|stop| stops.rank(stop))?;
@@ -300,7 +310,8 @@ impl GroupAtRisk {
         })
     }
 
-    /// The worst first: what placement could mend, at the widest level, by the most domains.
+    /// The sort key that puts the worst first: groups that a better placement could fix, then wider
+    /// levels, then groups that more domains can stop.
     fn order(&self) -> (bool, usize, Reverse<usize>, &Str) {
         (self.untolerant, self.rank, Reverse(self.lost_by), &self.group.group)
     }
@@ -330,7 +341,8 @@ mod tests {
         policy
     }
 
-    /// Nodes n0 to n5 in so many zones, and members of databases by their nodes.
+    /// Builds a cluster with nodes n0 to n5, spread over this many zones. Each database is given as
+    /// its name and the node numbers of its members.
     fn cluster(zones: usize, databases: &[(&str, &[usize])]) -> Snapshot {
         let mut snapshot = Snapshot::default();
         for number in 0..6 {

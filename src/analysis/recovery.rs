@@ -20,7 +20,7 @@ use crate::plugins::reaching_claims_of;
 use crate::snapshot::{Member, NodeSet, PodInfo, Snapshot};
 use crate::waiting::{Landing, in_words};
 
-/// How many causes or kinds a reason names.
+/// The most causes, or kinds of objects, that the text of a reason lists.
 const CAUSES_MAX: usize = 3;
 
 /// A member on a lost node.
@@ -39,21 +39,21 @@ pub(crate) struct LostMember {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct NextStep {
     pub outcome: Recovery,
-    /// The cause of the outcome, or the price of a return.
+    /// Why the pod does not return, or what its return costs, such as a wait or its local data.
     pub reason: Option<String>,
     /// A node on which the pod fits. Its scheduler may choose another one.
     pub node: Option<Str>,
-    /// The pods that have to leave that node.
+    /// The pods that are preempted on `node` to make room.
     pub preempts: Vec<String>,
     /// How long Quorate lets the pod wait for a safer node first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wait_seconds: Option<u64>,
-    /// Its StatefulSet would create it if an earlier pod had a node.
+    /// Whether the pod is not recreated only because its StatefulSet waits for a lower ordinal.
     #[serde(skip)]
     pub is_held_back: bool,
 }
 
-/// The worst comes first.
+/// What becomes of a pod on a lost node, the worst outcome first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Recovery {
@@ -69,7 +69,7 @@ pub(crate) enum Recovery {
 /// What happens once the lost pods are created again.
 #[derive(Default)]
 pub(crate) struct Sequel {
-    /// By name.
+    /// The members that were on the lost nodes, sorted by name.
     pub members: Vec<LostMember>,
     /// The groups that may stop only because new pods preempt their members, each with the cause.
     pub endangered: BTreeMap<String, String>,
@@ -83,12 +83,12 @@ struct Aftermath<'a> {
     others: NodeSet,
     /// What has become of the lost pods, by uid.
     steps: BTreeMap<Str, NextStep>,
-    /// The uids of the preempted pods, each with the lost pod whose successor needs the room.
+    /// The uids of the preempted pods, each with the lost pod whose replacement has preempted it.
     preempted: BTreeMap<Str, PodKey>,
 }
 
-/// What becomes of the `groups` and their lost members. The pods are moved in `copy`, a second
-/// snapshot of the question's cluster.
+/// Simulates how the lost members of `groups` are recreated after the failures in `question.lost`.
+/// The pods are moved in `copy`, a second snapshot of the cluster.
 pub(crate) fn recovery(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,
@@ -141,8 +141,8 @@ pub(crate) fn recovery(
     Ok(Sequel { members: lost, endangered: endangered.collect() })
 }
 
-/// Why a group that survives the loss of the `hosts` may stop later. Its lost members may not be
-/// back by then.
+/// Returns a message if the group survives the loss of `hosts`, but stops when replacement pods
+/// preempt more of its members. Its lost members are assumed not to be back by then.
 fn danger(
     group: &GroupStanding<'_>,
     hosts: &NodeSet,
@@ -218,7 +218,8 @@ impl Aftermath<'_> {
         }
     }
 
-    /// The pod that replaces a lost one, or the reason why none looks for another node.
+    /// Returns the pod that replaces a lost one. Fails with the final outcome if there is no
+    /// replacement, if it cannot use another node, or if that is not known.
     fn successor(&self, pod: &PodInfo) -> Result<PodInfo, NextStep> {
         let forbidden = &self.scheduling.view.snapshot().forbidden;
         has_successor(pod).map_err(|reason| match reason {
@@ -229,7 +230,8 @@ impl Aftermath<'_> {
         let next =
             self.scheduling.controllers.next_pod(&pod.key).filter(|pod| pod.excess.is_none());
         let next = next.ok_or_else(|| NextStep::new(Recovery::Unknown, "the pod is too large"))?;
-        // A volume that is not known makes the answer unknown.
+        // Keep the claims whose volumes are unknown, so that `check_ties` reports the outcome as
+        // unknown.
         let mut successor = PodInfo::of_object(&next);
         successor.drop_ephemeral_volumes();
 
@@ -241,7 +243,8 @@ impl Aftermath<'_> {
         Ok(successor)
     }
 
-    /// Fails if the pod cannot leave the lost nodes, or if its volumes do not tell.
+    /// Fails if the pod is tied to the lost nodes, or if too little is known of its volumes to
+    /// decide.
     fn check_ties(&self, pod: &PodInfo) -> Result<(), NextStep> {
         if self.others.is_empty() {
             return Err(NextStep::new(Recovery::NoRoom, "no node is left"));
@@ -280,7 +283,8 @@ impl Aftermath<'_> {
 
     fn returned(&self, pod: &PodInfo, landing: &Landing, wait_seconds: Option<u64>) -> NextStep {
         let Scheduling { view, controllers, .. } = self.scheduling;
-        // Quorate under another name would protect the quorums of other databases.
+        // An unknown scheduler may be Quorate under another name, which might refuse to preempt
+        // members. So the outcome is uncertain.
         let is_member = |victim: &Arc<PodInfo>| !view.memberships(victim).is_empty();
         if !self.scheduling.knows_scheduler(pod) && landing.victims.iter().any(is_member) {
             return NextStep::new(Recovery::Unknown, "only if it may preempt another database");
@@ -334,7 +338,8 @@ impl Aftermath<'_> {
     }
 }
 
-/// What the return of a pod costs.
+/// Describes what the return of a pod costs: a wait, its local data, or the preemption of other
+/// pods.
 fn price(loses_data: bool, victims: &[Arc<PodInfo>], wait_seconds: Option<u64>) -> Option<String> {
     let wait =
         format!("after waiting up to {} for a safer one", in_words(wait_seconds.unwrap_or(0)));
@@ -347,7 +352,7 @@ fn price(loses_data: bool, victims: &[Arc<PodInfo>], wait_seconds: Option<u64>) 
     (!costs.is_empty()).then(|| costs.join(", "))
 }
 
-/// Whether the filters need a kind that the user may not list.
+/// Whether the filters need objects of this kind to decide where a pod fits.
 fn decides_room(kind: &str) -> bool {
     kind == "nodes" || kind.starts_with("pods") || kind.starts_with("persistentvolume")
 }

@@ -1,8 +1,8 @@
 //! Pods that name a scheduler that does not run.
 //!
-//! A scheduler leaves a trace on each new pod at once: a node, a nomination or a condition. So it
-//! seems absent if a pod has none, and neither has any newer pod with the same `schedulerName`.
-//! Older pods show only that it ran in the past.
+//! A scheduler marks each new pod at once, with a node, a nomination or a condition. So a scheduler
+//! seems absent if a pod has no such mark, and no newer pod with the same `schedulerName` has one.
+//! Older pods prove only that the scheduler ran in the past.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::snapshot::{PodInfo, View};
 /// The label by which the pods of a scheduler are recognized.
 const APPLICATION: &str = "app.kubernetes.io/name";
 
-/// Whether no scheduler seems to serve the name that a pending pod has.
+/// Whether this pod is pending, and the scheduler in its `schedulerName` does not seem to run.
 pub fn is_unserved(view: &View<'_>, pod: &PodInfo) -> bool {
     let name = &pod.template.scheduler_name;
     expects_scheduler(pod)
@@ -21,7 +21,7 @@ pub fn is_unserved(view: &View<'_>, pod: &PodInfo) -> bool {
         && !signs_of_life(view).any(|(other, time)| other == name && time >= pod.created)
 }
 
-/// The pending pods that no scheduler serves, by the name that they have in `schedulerName`.
+/// Returns the pending pods whose scheduler does not seem to run, by their `schedulerName`.
 pub fn unserved(view: &View<'_>, pods: &[api::Pod]) -> BTreeMap<Str, Vec<PodKey>> {
     let (handled, waiting): (Vec<PodInfo>, Vec<PodInfo>) = pods
         .iter()
@@ -47,7 +47,7 @@ pub fn unserved(view: &View<'_>, pods: &[api::Pod]) -> BTreeMap<Str, Vec<PodKey>
     by_name
 }
 
-/// Whether it is the turn of a scheduler other than kube-scheduler.
+/// Whether the pod is ready to be scheduled, and names a scheduler other than kube-scheduler.
 fn expects_scheduler(pod: &PodInfo) -> bool {
     !is_default_scheduler(&pod.template.scheduler_name)
         && pod.node_name.is_empty()
@@ -60,13 +60,15 @@ fn expects_scheduler(pod: &PodInfo) -> bool {
 fn has_trace(view: &View<'_>, pod: &PodInfo) -> bool {
     let mut claims = view.snapshot().volumes.claims_of(pod).flatten();
 
-    // The API server writes the condition of a gated pod, and it outlasts the gates.
+    // A `SchedulingGated` condition does not count: the API server writes it, and it remains after
+    // the gates are removed.
     pod.unscheduled.as_ref().is_some_and(|condition| &*condition.0 != "SchedulingGated")
         || !pod.nominated_node.is_empty()
         || claims.any(|claim| claim.selected_node.is_some() && !claim.bind_completed)
 }
 
-/// Names of schedulers, each with a time at which it ran. One with a ready pod runs now.
+/// Returns names of schedulers, each with a time at which it is known to have run: the creation of
+/// a pod that it has placed. A scheduler that has a ready pod of its own gets `u32::MAX`.
 fn signs_of_life<'a>(view: &'a View<'_>) -> impl Iterator<Item = (&'a Str, u32)> {
     view.snapshot().pods().flat_map(|(pod, _)| {
         let running = pod.labels.get(APPLICATION).filter(|_| !pod.unready && !pod.terminating);

@@ -1,5 +1,5 @@
-//! What is wrong with the policies of an input. A broken policy changes each answer, so the readers
-//! of inputs ask here, and no command has to.
+//! Warnings about broken policies in the input. A broken policy affects the answer of every
+//! command, so the code that reads the input checks for them once.
 
 use super::policy_status::PolicyProblem;
 use crate::api::{Change, Objects};
@@ -8,8 +8,8 @@ use crate::model::PodKey;
 use crate::placement::{FailureDomains, Topology};
 use crate::snapshot::Snapshot;
 
-/// A clause for each policy that is invalid, or that names a level which no node has. Whether a
-/// policy selects any pod is left to the audit, because a simulation creates pods later.
+/// Returns a warning for each policy that is invalid, or that names a level which no node has.
+/// Whether a policy selects any pod is left to the audit, because a simulation creates pods later.
 pub(crate) fn of_policies(objects: &Objects, topology: &Topology) -> Vec<String> {
     let own = objects.placement_policies.iter().map(|policy| Change::upsert(policy.clone()).into());
     let shared = objects.cluster_placement_policies.iter();
@@ -35,7 +35,8 @@ pub(crate) fn of_policies(objects: &Objects, topology: &Topology) -> Vec<String>
     warnings.collect()
 }
 
-/// The kind and the name. The namespace of a ClusterPlacementPolicy is empty.
+/// Returns a policy's kind and name for messages. An empty namespace means a
+/// ClusterPlacementPolicy.
 pub(super) fn policy_name(key: &PodKey) -> String {
     match key.namespace.is_empty() {
         true => format!("ClusterPlacementPolicy {}", key.name),

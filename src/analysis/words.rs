@@ -1,4 +1,4 @@
-//! How levels, numbers and rules are called.
+//! Phrases that reports use for levels, counts and quorum rules.
 
 use crate::model::{self, Str};
 use crate::placement::map::DECLARED;
@@ -7,7 +7,7 @@ use crate::placement::{GroupStanding, HOST, RACK, REGION, Stop, UnitKind, ZONE};
 /// How many names a sentence lists before it only counts the rest.
 const NAMES_MAX: usize = 4;
 
-/// What people call one domain of a level.
+/// Returns the word for a domain of this level, such as `zone` for `topology.kubernetes.io/zone`.
 pub fn level(key: &str) -> &str {
     match key {
         HOST => "host",
@@ -18,12 +18,12 @@ pub fn level(key: &str) -> &str {
     }
 }
 
-/// `zone zone-a`
+/// Returns a domain's level and name, for example `zone zone-a`.
 pub(super) fn domain(key: &str, name: &str) -> Str {
     format!("{} {name}", level(key)).into()
 }
 
-/// So many domains of a level.
+/// Returns a number of domains as text, such as `1 zone` or `3 zones`.
 pub(super) fn levels(key: &str, count: u32) -> String {
     match (level(key), count) {
         (word, 1) => format!("1 {word}"),
@@ -32,15 +32,15 @@ pub(super) fn levels(key: &str, count: u32) -> String {
     }
 }
 
-/// So many of what a group is counted by: members, or the racks or hosts that its copies are kept
-/// apart by.
+/// Returns `count` with the group's unit, such as `3 members`. The unit is racks or hosts if the
+/// database keeps its copies apart by those.
 pub(super) fn units(group: &GroupStanding<'_>, count: u32) -> String {
     let word = unit(group);
     if count == 1 { format!("1 {word}") } else { format!("{count} {word}s") }
 }
 
-/// What a group needs to work. Racks are those in the configuration of the database, and not those
-/// of the nodes.
+/// Describes what a group needs to serve, such as `2 members`. Racks here are those in the
+/// database's own configuration, and not those of the nodes.
 pub(super) fn needed(group: &GroupStanding<'_>) -> String {
     let needed = group.needed();
     let there = group.availability.up.placed();
@@ -54,44 +54,44 @@ pub(super) fn needed(group: &GroupStanding<'_>) -> String {
     }
 }
 
-/// One of what a group is counted by.
+/// Returns the word for the unit in which the group is counted: `member`, `rack` or `host`.
 pub(crate) fn unit(group: &GroupStanding<'_>) -> &'static str {
     group.units.kind.singular()
 }
 
-/// How many of them the group is meant to have.
+/// Returns the group's intended size as text, such as `3 members` or `3 racks`.
 pub(super) fn all(group: &GroupStanding<'_>) -> String {
     units(group, group.units.size)
 }
 
-/// How many of them one domain has: `2 of its 3 members`, or `all 3 members`.
+/// Describes how much of the group one domain has: `2 of its 3 members`, or `all 3 members`.
 pub(super) fn share(group: &GroupStanding<'_>, there: u32) -> String {
     let all = all(group);
     if there == group.units.size { format!("all {all}") } else { format!("{there} of its {all}") }
 }
 
-/// `a, b and c`; of many names the first ones.
+/// Joins names as `a, b and c`. A long list is shortened to its first names.
 pub(crate) fn names<'a>(names: impl IntoIterator<Item = &'a Str>) -> String {
     model::all_of(names, NAMES_MAX)
 }
 
-/// `a, b or c`; of many names the first ones.
+/// Joins names as `a, b or c`. A long list is shortened to its first names.
 pub(super) fn any_of<'a>(names: impl IntoIterator<Item = &'a Str>) -> String {
     model::any_of(names, NAMES_MAX)
 }
 
-/// What the rule means: `it can lose 1 of 3 members`.
+/// Describes the group's quorum rule, for example `it can lose 1 of 3 members`.
 pub(super) fn rule(group: &GroupStanding<'_>) -> String {
     let guess = if is_guess(group) { "Quorate assumes that " } else { "" };
     format!("{guess}it can lose {} of {}", group.units.tolerance, all(group))
 }
 
-/// Whether nobody has said by which rule the group counts.
+/// Whether Quorate has only guessed the group's quorum rule.
 pub(super) fn is_guess(group: &GroupStanding<'_>) -> bool {
     group.definition.rule_is_guess
 }
 
-/// `zone a`, or the name of a declared domain.
+/// Names the domain whose failure stops a group: `zone a`, or just the name of a declared domain.
 pub(crate) fn stop(stop: &Stop<'_>) -> Str {
     if stop.level == DECLARED { stop.domain.clone() } else { domain(stop.level, stop.domain) }
 }

@@ -10,8 +10,8 @@ use crate::placement::{FailureDomains, Topology};
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot, View};
 use crate::waiting::Question;
 
-/// Gives each of the pending `pods` of a snapshot its node, in their order. Of the nodes that its
-/// scheduler likes equally, a member gets the one that is closest to the other members.
+/// Assigns a node to each pending pod in `pods`, in order. If its scheduler rates several nodes
+/// equally, a member gets the one that is closest to the other members.
 pub(crate) fn place_worst_case(
     schedulers: Schedulers<'_>,
     cluster: &mut Snapshot,
@@ -26,7 +26,7 @@ pub(crate) fn place_worst_case(
             && unsupported_field(&pod.spec).is_none()
     };
 
-    // A pod with an affinity may need a later one.
+    // Make two passes, because a pod with a pod affinity may fit only after a later pod is placed.
     for _ in 0..2 {
         for object in pods.iter_mut().filter(is_due) {
             let pod = PodInfo::of_object(object);
@@ -44,7 +44,7 @@ pub(crate) fn place_worst_case(
     }
 }
 
-/// The node that shares the most domains with other members, the widest level first.
+/// Returns the node whose domains contain the most other members. Wider levels are compared first.
 fn closest(
     view: &View<'_>,
     domains: &FailureDomains,

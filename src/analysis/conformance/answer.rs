@@ -1,4 +1,5 @@
-//! A scheduling decision in the form in which ours and a recorded one are compared.
+//! Brings Quorate's scheduling decisions and kube-scheduler's recorded ones into a common form, and
+//! compares them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -9,18 +10,18 @@ use crate::framework::{Code, CycleError, Framework, Keep, KnownEvictions, Refusa
 use crate::model::Str;
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot, View};
 
-/// A verdict of a plugin; the order of reasons is left to chance.
+/// A plugin's name, status code and reasons. The reasons are a set, because their order is random.
 pub type Verdict = (Str, Code, BTreeSet<Str>);
 
-/// What becomes of a pod. Nodes are positions among the recorded ones.
+/// The result of each scheduling stage for one pod. Nodes are given by their index in the case.
 #[derive(Debug, Default)]
 pub struct ComparedDecision {
     pre_enqueue: Option<Verdict>,
     pre_filter: Option<Verdict>,
     narrowed: Option<BTreeSet<Str>>,
-    /// What each filter says of each node by itself.
+    /// For each node, the refusals of all filters, when each filter is run independently.
     refused: BTreeMap<usize, BTreeSet<Verdict>>,
-    /// Who refuses each node in the end.
+    /// For each refused node, the one refusal that the scheduler reports.
     outcomes: BTreeMap<usize, Verdict>,
     feasible: Vec<usize>,
     /// Raw and normalized scores of each plugin.
@@ -30,7 +31,7 @@ pub struct ComparedDecision {
     message: Option<String>,
     unschedulable_plugins: BTreeSet<Str>,
     preemption: Option<ComparedPreemption>,
-    /// Why there are no scores.
+    /// The error with which scoring has failed, if it has.
     score_error: Option<String>,
     /// Why the cycle ends without a decision.
     error: Option<String>,
@@ -55,7 +56,7 @@ const FILTER_ORDER: [&str; 14] = [
 ];
 
 impl ComparedDecision {
-    /// The recorded answer.
+    /// Converts kube-scheduler's recorded decision into the common form.
     pub fn recorded(expect: &Expect) -> Self {
         let mut answer = Self {
             pre_enqueue: expect.pre_enqueue.as_ref().map(rejection),
@@ -83,7 +84,7 @@ impl ComparedDecision {
         answer
     }
 
-    /// Our answer.
+    /// Schedules the pod with Quorate, and returns the decision in the common form.
     pub fn ours(framework: &Framework, pod: &PodInfo, snapshot: &Snapshot) -> Self {
         let mut answer = Self::default();
         if let Some((plugin, status)) = framework.pre_enqueue(pod) {
@@ -94,7 +95,7 @@ impl ComparedDecision {
         answer
     }
 
-    /// What differs, in words; empty if nothing does.
+    /// Returns a line of text for each difference from the recorded decision.
     pub fn differences(&self, recorded: &Self) -> Vec<String> {
         let mut found = Differences(Vec::new());
         found.compare("preEnqueue", &self.pre_enqueue, &recorded.pre_enqueue);
@@ -103,7 +104,7 @@ impl ComparedDecision {
         found.compare_by_key("refused", &self.refused, &recorded.refused);
         found.compare_by_key("outcome", &self.outcomes, &recorded.outcomes);
         found.compare("feasible", &self.feasible, &recorded.feasible);
-        // Scores of different nodes have nothing in common.
+        // Scores can be compared only if both sides have scored the same nodes.
         if self.feasible == recorded.feasible {
             self.compare_scores(recorded, &mut found);
             found.compare("total", &self.total, &recorded.total);
@@ -113,7 +114,7 @@ impl ComparedDecision {
         let plugins = [&self.unschedulable_plugins, &recorded.unschedulable_plugins];
         found.compare("unschedulablePlugins", plugins[0], plugins[1]);
         found.compare("postFilter", &self.preemption, &recorded.preemption);
-        // The texts of errors come from parsers; that there is one has to agree.
+        // Compare only whether there is an error. Its text comes from a parser, and may differ.
         let errors = [
             ("scoreError", &self.score_error, &recorded.score_error),
             ("error", &self.error, &recorded.error),
@@ -126,8 +127,9 @@ impl ComparedDecision {
         found.0
     }
 
-    /// A plugin that skips, or that we do not have, counts as a column of zeros. Where upstream
-    /// skips a plugin, only what ours would add to the total counts.
+    /// Compares the scores of each plugin. A plugin that Quorate skips or lacks counts as all
+    /// zeros. If kube-scheduler has skipped a plugin, only Quorate's normalized scores have to be
+    /// zero.
     fn compare_scores(&self, recorded: &Self, found: &mut Differences) {
         let plugins: BTreeSet<&Str> = self.scores.keys().chain(recorded.scores.keys()).collect();
         for plugin in plugins {
@@ -142,8 +144,8 @@ impl ComparedDecision {
         }
     }
 
-    /// Says for each node which refusal counts: the first one in the order of the filters, unless
-    /// nominated pods decide.
+    /// Stores the recorded refusals, and picks the one that is reported for each node: the first in
+    /// the order of the filters, unless the case records another result with nominated pods.
     fn record_refusals(&mut self, expect: &Expect) {
         let mut ranks: BTreeMap<usize, usize> = BTreeMap::new();
         for (plugin, refusals) in &expect.refused {
@@ -197,7 +199,8 @@ impl ComparedDecision {
         let mut feasible = filtered.feasible;
         let nominated = view.nodes().find(&pod.nominated_node);
         if nominated.is_some_and(|node| feasible == [node]) {
-            // It is taken without looking further; what stands beside it is compared as well.
+            // The scheduler takes a nominated node that fits without checking other nodes. The
+            // recording lists the other feasible nodes too, so compute them here.
             self.host = nominated.map(NodeIndex::index);
             let mut others = present.clone();
             prepared.narrow(view, &mut others);
@@ -223,7 +226,8 @@ impl ComparedDecision {
             Ok(total) => self.total = total,
             Err(error) => {
                 self.score_error = Some(error.to_string());
-                // One node alone, or the one set aside, is taken without scores.
+                // The error does not fail the cycle if only one node fits or the nominated node
+                // fits, because the scheduler needs no scores then.
                 return match (nodes, self.host) {
                     ([_], _) | (_, Some(_)) => Ok(()),
                     _ => Err(error),

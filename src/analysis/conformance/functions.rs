@@ -1,4 +1,5 @@
-//! Compares recorded answers of kube-scheduler's small functions with ours, a line at a time.
+//! Compares Quorate's helper functions, such as the parsing of quantities and selectors, with
+//! recorded results of their kube-scheduler counterparts. Each recorded line is one case.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -25,7 +26,8 @@ pub const TOPICS: [&str; 6] = [
     "pod_requests",
 ];
 
-/// Answers one recorded question and says what differs, if anything does.
+/// Runs the function of `topic` on the input in a recorded line. Fails with a description if the
+/// result differs from the recorded one.
 pub fn check(topic: &str, line: &Value) -> Result<(), String> {
     match topic {
         "quantities" => quantity(line),
@@ -56,7 +58,7 @@ fn quantity(line: &Value) -> Result<(), String> {
         ("milliValue", quantity.milli_value()),
         ("nanoValue", quantity.nano_value()),
     ];
-    // Upstream has no answer for amounts that 64 bits do not hold.
+    // The recording omits amounts that do not fit into 64 bits, so compare only those that it has.
     rounded
         .into_iter()
         .filter(|(name, _)| line.get(*name).is_some())
@@ -102,7 +104,7 @@ fn node_selector(line: &Value) -> Result<(), String> {
     same("number of nodes", &nodes.len(), &recorded.len())?;
     let terms = selector.compile();
     for (node, recorded) in nodes.iter().zip(recorded) {
-        // The text of an error is the parser's; only that there is one can be compared.
+        // Compare only whether there is an error, because its text depends on the parser.
         let ours = terms.matches(&node.name, &node.labels).ok();
         same(&format!("match of node {}", node.name), &ours, &recorded.as_bool())?;
     }
@@ -140,7 +142,7 @@ fn pod_requests(line: &Value) -> Result<(), String> {
     same("onNode", &requests::usage(&pod), &recorded.into())
 }
 
-/// What a pod adds to the sums of its node, as it stands in a recorded line.
+/// The resources that a pod uses on its node, in the format of the recording.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct RecordedUsage {

@@ -21,8 +21,8 @@ use crate::model::Str;
 use crate::plugins::gives_up_selected_node;
 use crate::snapshot::{PodInfo, Snapshot};
 
-/// Compares one line of the file of a topic, and adds what comes of it to the report. An error says
-/// that the line cannot be read.
+/// Compares one recorded line of a topic's file with Quorate's answer, and adds the result to
+/// `report`. Fails only if the line cannot be parsed.
 pub fn compare(
     framework: &Framework,
     topic: &str,

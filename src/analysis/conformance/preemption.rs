@@ -1,4 +1,4 @@
-//! The result of preemption in the form in which ours and a recorded one are compared.
+//! Brings Quorate's preemption results and kube-scheduler's recorded ones into a common form.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use crate::model::Str;
 /// On which nodes preemption makes room, and what it reports.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct ComparedPreemption {
-    /// None if several nodes are equally good: the text names one of them.
+    /// The status message. None if several nodes are equally good, because it names a random one.
     message: Option<String>,
     /// The victims and the number of broken budgets, by node.
     candidates: BTreeMap<usize, (BTreeSet<Str>, usize)>,
@@ -19,7 +19,8 @@ pub(super) struct ComparedPreemption {
 }
 
 impl ComparedPreemption {
-    /// None if kube-scheduler did not get as far: another plugin failed first.
+    /// Converts a recorded result. Returns None if kube-scheduler did not reach preemption, because
+    /// another plugin failed first.
     pub(super) fn recorded(recorded: &PostFilter) -> Option<Self> {
         let candidates = recorded.candidates.iter();
         let candidates =

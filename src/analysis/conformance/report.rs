@@ -1,4 +1,5 @@
-//! What came of comparing: counts by topic, and the first differences in words.
+//! The result of a conformance run: counts for each topic, and descriptions of the first
+//! differences.
 
 use std::collections::BTreeMap;
 
@@ -19,13 +20,13 @@ pub struct ConformanceReport {
     pub schema: &'static str,
     /// Pending pods that were decided and compared.
     pub compared: usize,
-    /// Answers that differ: of pending pods, and of the small functions.
+    /// The number of answers that differ, both for pending pods and for helper functions.
     pub mismatches: usize,
-    /// Pending pods that need what is not supported yet.
+    /// The number of pending pods that were not compared. `skipped_because` has the reasons.
     pub skipped: usize,
     pub skipped_because: SkippedBecause,
     pub not_compared: NotCompared,
-    /// By topic; the small functions stand here alone.
+    /// The counts for each topic. Helper functions count only here, and not in `compared`.
     pub by_topic: BTreeMap<Str, Counts>,
     /// The first answers of each topic that differ.
     pub differences: Vec<Difference>,
@@ -35,14 +36,15 @@ pub struct ConformanceReport {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct SkippedBecause {
-    /// They need claims for devices.
+    /// The number of pods that were skipped because they have resource claims for devices.
     pub resource_claims: usize,
-    /// They differ, and Quorate gives up the selected node of a claim
-    /// (`docs/reference/differences.md`).
+    /// The number of pods whose decision differs on purpose: Quorate gives up the selected node of
+    /// one of their claims (`docs/reference/differences.md`).
     pub selected_node: usize,
 }
 
-/// The kinds of recorded answers that are not compared: none. Readers of reports expect the field.
+/// Always empty, because all kinds of recorded answers are compared. It remains because programs
+/// that read reports expect the field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct NotCompared {}
 
@@ -60,9 +62,9 @@ pub struct Counts {
 #[serde(rename_all = "camelCase")]
 pub struct Difference {
     pub topic: Str,
-    /// The case, or for a small function the line.
+    /// The id of the case. For a helper function, it is the line number.
     pub id: Str,
-    /// The pod, where there is one.
+    /// The name of the pod. None for a helper function.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pod: Option<Str>,
     pub found: Vec<String>,
@@ -113,7 +115,7 @@ impl ConformanceReport {
         self.by_topic.entry(topic.clone()).or_default().skipped += 1;
     }
 
-    /// Keeps a difference, unless its topic has enough of them.
+    /// Adds a difference to the report, unless its topic already has `DIFFERENCES_MAX` of them.
     pub(super) fn show(&mut self, difference: Difference) {
         let shown = self.differences.iter().filter(|one| one.topic == difference.topic);
         if shown.count() < DIFFERENCES_MAX {

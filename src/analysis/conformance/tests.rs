@@ -1,4 +1,4 @@
-//! The recorded answers that come with the repository are ours too.
+//! Tests that Quorate gives the same answers as the kube-scheduler recordings in the repository.
 
 mod never_worse;
 

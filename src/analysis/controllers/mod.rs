@@ -1,5 +1,5 @@
-//! What controllers and operators do next: whether a pod that leaves is replaced, and by which pod.
-//! `why`, the audit, `what-if` and the replay of advice all ask here.
+//! Models what controllers and operators do when a pod leaves: whether they replace it, and with
+//! which pod. `why`, the audit, `what-if` and the safety check of advice all use this model.
 
 mod operators;
 mod revisions;
@@ -23,20 +23,21 @@ use crate::snapshot::{Disrupted, PodInfo, View};
 pub(crate) struct Controllers<'a> {
     view: &'a View<'a>,
     pods: &'a [api::Pod],
-    /// The index of each of the `pods`.
+    /// The index of each pod in `pods`, by its namespace and name.
     declared: OnceCell<FxHashMap<PodKey, usize>>,
     ended: OnceCell<Vec<PodInfo>>,
     unserved: OnceCell<BTreeMap<Str, Vec<PodKey>>>,
 }
 
-/// Why no pod looks for another node in place of one that leaves.
+/// Why a pod that leaves its node is not replaced by a pod that can go to another node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NoSuccessor {
     #[error("no controller")]
     NoController,
     #[error("one pod per node")]
     TiedToNode,
-    /// A ReplicaSet creates the successor as soon as a pod ends or its deletion starts.
+    /// The pod has been replaced already: a ReplicaSet does so as soon as a pod ends or its
+    /// deletion starts.
     #[error("already being deleted")]
     Replaced,
 }
@@ -52,13 +53,13 @@ impl<'a> Controllers<'a> {
         }
     }
 
-    /// The pod with this name, as its object declares it.
+    /// Returns the full object of the pod with this namespace and name.
     pub(crate) fn declared(&self, key: &PodKey) -> Option<&'a api::Pod> {
         let index = || self.pods.iter().map(Object::key).zip(0..).collect();
         self.pods.get(*self.declared.get_or_init(index).get(key)?)
     }
 
-    /// The pod that takes the place of the one with this name.
+    /// Returns the pod that the controller would create to replace the pod `key`.
     pub(crate) fn next_pod(&self, key: &PodKey) -> Option<api::Pod> {
         Some(self.view.snapshot().next_pod(self.declared(key)?))
     }
@@ -87,7 +88,7 @@ impl<'a> Controllers<'a> {
         !unserved.contains_key(&pod.template.scheduler_name)
     }
 
-    /// The pods that have ended, and still keep their successors from being created.
+    /// Returns the pods that have ended, and that have to be deleted before they are replaced.
     pub(crate) fn ended(&self) -> &[PodInfo] {
         self.ended.get_or_init(|| {
             let ended = self.pods.iter().filter(|pod| pod.is_terminal());
@@ -96,7 +97,7 @@ impl<'a> Controllers<'a> {
     }
 }
 
-/// Fails unless a controller will create a pod for any node in place of this one.
+/// Fails unless a controller will replace this pod with one that is free to go to another node.
 pub(crate) fn has_successor(pod: &PodInfo) -> Result<(), NoSuccessor> {
     if pod.template.owner.is_none() {
         Err(NoSuccessor::NoController)
@@ -109,13 +110,13 @@ pub(crate) fn has_successor(pod: &PodInfo) -> Result<(), NoSuccessor> {
     }
 }
 
-/// Whether a pod has ended that was meant to run, and has no successor yet.
+/// Whether a pod that should keep running has ended, and has not been replaced yet.
 pub(crate) fn awaits_removal(pod: &PodInfo) -> bool {
     pod.terminal && !pod.template.runs_once && has_successor(pod).is_ok()
 }
 
-/// A new pod as the filters need it. The claim of an ephemeral volume has gone with the old pod,
-/// and a volume that is not known keeps the pod off no node.
+/// Prepares a replacement pod for the scheduler's filters. Drops its ephemeral volumes, whose
+/// claims are deleted with the old pod, and its unknown claims, so that they exclude no node.
 pub(crate) fn for_filters(view: &View<'_>, pod: &api::Pod) -> PodInfo {
     let mut pod = view.volumes().shown().with_known_claims(PodInfo::of_object(pod));
     pod.drop_ephemeral_volumes();

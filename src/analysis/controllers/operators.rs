@@ -1,4 +1,4 @@
-//! What operators do during a drain, so that members leave although their budget refuses.
+//! Models what operators do during a drain to let a member leave although its budget refuses.
 
 use std::collections::BTreeSet;
 
@@ -11,18 +11,19 @@ use crate::snapshot::{Member, PodInfo, View};
 pub(crate) struct DrainProgress<'a> {
     pub view: &'a View<'a>,
     pub promoters: &'a Promoters<'a>,
-    /// The uids of the members that have left and do not run again.
+    /// The uids of the members that have been evicted and are not running again yet.
     pub away: &'a BTreeSet<Str>,
     /// Whether a member is still on a node that is cordoned.
     pub is_cordoned: &'a dyn Fn(&Member) -> bool,
 }
 
-/// What an operator does for a member.
+/// How an operator lets a member leave whose eviction the budget refuses.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Release {
-    /// It makes another member the primary, whom the budget then covers.
+    /// The operator makes another member the primary, so that the budget covers that member
+    /// instead.
     Switchover,
-    /// It changes its budgets, or deletes the pod itself.
+    /// The operator changes its budgets, or deletes the pod itself.
     Exception,
 }
 
@@ -36,19 +37,20 @@ pub(crate) enum NoSwitchover {
 }
 
 impl DrainProgress<'_> {
-    /// How the operator of a pod lets it leave. None if it does not.
+    /// Returns how the pod's operator lets it leave despite its budget, or None if it does not.
     pub(crate) fn release(&self, pod: &PodInfo) -> Option<Release> {
         let memberships = self.view.memberships(pod);
         let mut releases = memberships.iter().map(|membership| {
             let budget = membership.definition.remedy.of(&pod.labels).budget.as_ref()?;
             self.release_from(membership, budget, pod)
         });
-        // A pod in several groups needs the consent of all.
+        // A pod that is in several groups leaves only if it is released in each of them.
         let first = releases.next()??;
         releases.all(|release| release.is_some()).then_some(first)
     }
 
-    /// None if the pod is no primary that its operator would move, or if nothing is in the way.
+    /// Returns why the operator does not move the primary role away from this pod. Returns None if
+    /// nothing prevents that, or if the pod is not a primary that its operator would move.
     pub(crate) fn refused_switchover(&self, pod: &PodInfo) -> Option<NoSwitchover> {
         let own = self.view.memberships(pod).into_iter().find(|it| it.primary == Primary::Live)?;
         let budget = own.definition.remedy.of(&pod.labels).budget.as_ref()?;

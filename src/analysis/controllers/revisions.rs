@@ -20,7 +20,8 @@ pub(crate) fn next_scheduler<'a>(snapshot: &'a Snapshot, pod: &'a Pod) -> &'a St
     written.unwrap_or(&pod.spec.scheduler_name)
 }
 
-/// A pod with the spec of a sibling. It keeps its claims.
+/// Returns a copy of `pod` with `spec`, which comes from another pod of the same StatefulSet. The
+/// copy keeps the pod's own claims.
 pub(crate) fn with_spec(pod: &Pod, spec: &PodSpec) -> Pod {
     let old = &pod.spec;
     let mut spec = PodSpec { node_name: Str::default(), ..spec.clone() };

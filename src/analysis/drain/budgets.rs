@@ -7,20 +7,21 @@ use crate::api::{self, PodDisruptionBudget};
 use crate::model::{PodKey, Str};
 use crate::snapshot::{Allowance, View};
 
-/// All budgets, found by their pods.
+/// All PodDisruptionBudgets, with an index from each pod to the budgets that select it.
 pub(crate) struct BudgetIndex<'a> {
     all: Vec<AuditedBudget<'a>>,
-    /// The budgets of each pod that has any, by its uid.
+    /// For each pod that has budgets, by its uid, their indexes in `all`.
     of_pod: FxHashMap<Str, Vec<usize>>,
 }
 
-/// One budget.
+/// A PodDisruptionBudget, with how many pods it covers and how many evictions it allows.
 pub(crate) struct AuditedBudget<'a> {
     pub object: &'a PodDisruptionBudget,
     pub allowance: Allowance,
-    /// How many pods on nodes it covers.
+    /// How many pods with a node the budget selects.
     pub covered: u32,
-    /// Some of them have no controller with a number of replicas, which `maxUnavailable` needs.
+    /// Whether a selected pod lacks a controller with a replica count, which `maxUnavailable`
+    /// needs.
     pub lacks_replicas: bool,
 }
 
@@ -28,8 +29,8 @@ impl<'a> BudgetIndex<'a> {
     pub(crate) fn new(budgets: &'a [PodDisruptionBudget], view: &View<'_>) -> Self {
         let mut found = Self { all: Vec::new(), of_pod: FxHashMap::default() };
         for object in budgets {
-            // One without a selector covers nothing, and one that cannot be read is refused by
-            // the API server.
+            // Skip a budget without a selector, which covers no pod, and a budget with an invalid
+            // selector, which the API server would refuse.
             let Some(Ok(selector)) = object.spec.selector.as_ref().map(|s| s.compile()) else {
                 continue;
             };
@@ -47,7 +48,7 @@ impl<'a> BudgetIndex<'a> {
         found
     }
 
-    /// The places of the budgets that cover a pod.
+    /// Returns the indexes of the budgets that select the pod with this uid.
     pub(crate) fn of_pod(&self, uid: &str) -> &[usize] {
         self.of_pod.get(uid).map_or(&[], |places| places)
     }
@@ -61,13 +62,13 @@ impl<'a> BudgetIndex<'a> {
         self.all.iter().any(|it| it.covered == 0 && *it.object.metadata.namespace == *namespace)
     }
 
-    /// The namespaces and names of the budgets at these places.
+    /// Returns the budgets with these indexes as text: `namespace/a and namespace/b`.
     pub(crate) fn keys(&self, places: &[usize]) -> String {
         let keys = places.iter().map(|place| self.get(*place).key().to_string());
         keys.collect::<Vec<_>>().join(" and ")
     }
 
-    /// Why pods with several budgets stay.
+    /// Returns the message that pods cannot be evicted because several budgets select them.
     pub(crate) fn overlap(&self, places: &[usize], pods: Option<&str>) -> String {
         let pods = pods.unwrap_or("the same pods");
         let names = words::names(places.iter().map(|place| &self.get(*place).object.metadata.name));
@@ -80,29 +81,31 @@ impl AuditedBudget<'_> {
         api::Object::key(self.object)
     }
 
-    /// The custom resource that owns it. Its operator undoes manual changes.
+    /// Returns the custom resource that owns this budget. Its operator would undo manual changes.
     pub(crate) fn custom_owner(&self) -> Option<&api::OwnerReference> {
         self.object.metadata.owner_references.iter().find(|owner| owner.is_custom())
     }
 
-    /// How many pods there should be, as far as it is known.
+    /// Returns how many pods the budget expects. If that is unknown, returns how many it selects.
     pub(crate) fn pods(&self) -> u32 {
         if self.allowance.expected > 0 { self.allowance.expected } else { self.covered }
     }
 
-    /// Whether it only waits until all its pods are healthy again.
+    /// Whether the budget has unhealthy pods now, and would allow an eviction if all were healthy.
     pub(crate) fn is_waiting(&self) -> bool {
         self.allowance.healthy < self.pods() && self.allowed_if_healthy() > Some(0)
     }
 
-    /// Whether it needs the replicas of the pods' controllers, and these cannot be found.
+    /// Whether Kubernetes cannot evaluate the budget, because it cannot find the replica count of
+    /// the pods' controllers.
     pub(crate) fn is_uncountable(&self) -> bool {
         let has_limit = self.object.spec.allowed(0).is_some();
         self.object.status.failure().is_some()
             || (has_limit && self.allowance.expected == 0 && !self.object.is_stale())
     }
 
-    /// How many pods it lets go while all are healthy. None if it has no valid limit.
+    /// Returns how many evictions the budget allows while all its pods are healthy, or None if it
+    /// has no valid limit.
     pub(crate) fn allowed_if_healthy(&self) -> Option<u32> {
         if self.is_uncountable() {
             return Some(0);
@@ -110,7 +113,8 @@ impl AuditedBudget<'_> {
         self.object.spec.allowed(self.pods())
     }
 
-    /// Why it allows no eviction of these pods; without their names if there are none.
+    /// Returns the message that explains why the budget allows no eviction. It names `pods`, if
+    /// given.
     pub(crate) fn refusal(&self, pods: Option<&str>) -> String {
         let name = &self.object.metadata.name;
         let of_pods = pods.map_or_else(String::new, |pods| format!(" of {pods}"));

@@ -1,5 +1,5 @@
-//! One course of a drain. kubectl cordons all nodes. It then evicts the pods of one node after the
-//! other, and tries again with those that a budget holds back.
+//! Simulates one possible course of a drain. As kubectl does, it cordons all nodes, evicts the pods
+//! of one node after the other, and retries the evictions that a budget refuses.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,23 +23,27 @@ pub(crate) const NO_CONTROLLER: &str = "no controller";
 /// `blockedBy` of pods that the eviction guard refuses.
 const GUARD: &str = "eviction guard";
 
-/// What tells one course of a drain from another.
+/// The settings of one simulated drain. A drain is simulated several times with different settings.
 #[derive(Clone, Default)]
 pub(crate) struct Variation {
     pub seed: u64,
     /// The uids of the pods that are evicted after the others.
     pub last: BTreeSet<Str>,
-    /// A change of the templates of all pods.
+    /// A change that is applied to the spec of each replacement pod, to try out its effect.
     pub edit: Option<fn(&mut PodSpec)>,
-    /// Pods are scheduled only while a budget waits for one. That shows whether the drain ends.
+    /// If set, replacement pods are scheduled only while a budget waits for one. That is enough to
+    /// find out whether the drain completes.
     pub ignores_returns: bool,
-    /// No pod is scheduled. That shows only what budgets refuse from the start.
+    /// If set, no replacement pod is scheduled. The result then shows only the evictions that
+    /// budgets refuse from the start.
     pub skips_scheduling: bool,
-    /// No pod comes back of which that is not known, unless it only has to be unsealed.
+    /// If set, a pod whose return is uncertain stays away. Pods that only have to be unsealed, as
+    /// in Vault, still return.
     pub is_pessimistic: bool,
-    /// Nobody unseals a pod.
+    /// If set, pods that have to be unsealed after a restart, as in Vault, never become ready.
     pub stays_sealed: bool,
-    /// The nodes return after this time, so a longer wait for a safer node does not run out.
+    /// The time after which the drained nodes are back. Members that would wait at least this long
+    /// for a safer node are still waiting when the simulation ends.
     pub reboot_seconds: Option<u64>,
 }
 
@@ -47,19 +51,20 @@ pub(crate) struct Outcome {
     pub report: DrainReport,
     pub held: Vec<Held>,
     pub placements: usize,
-    /// The pods that have left or moved. Empty if the drain was played on a copy.
+    /// The pods that have left or moved. Empty if the drain was simulated on a copy of the
+    /// snapshot.
     pub changes: Overlay,
 }
 
 /// Pods that their budgets keep on a node.
 pub(crate) struct Held {
     pub node: NodeIndex,
-    /// The places of these budgets in their index.
+    /// The indexes in the `BudgetIndex` of the budgets that refuse the evictions.
     pub budgets: Vec<usize>,
     pub pods: Vec<Arc<PodInfo>>,
-    /// The healthy pods of these budgets that have left, and have not come back.
+    /// The evicted pods that use up these budgets: they were healthy, and have not come back.
     pub missing: Vec<Arc<PodInfo>>,
-    /// Why the API server refuses the successor of one of those.
+    /// Why the API server refuses the replacement of an evicted pod of these budgets, if it does.
     pub refusal: Option<Refusal>,
     pub switchover: Option<NoSwitchover>,
 }
@@ -69,7 +74,7 @@ pub(crate) struct Course<'c, 'a> {
     variation: &'c Variation,
     forecast: Forecast<'a>,
     drained: NodeSet,
-    /// The counters of the budgets that have lost pods, by their places.
+    /// The current counters of the budgets that the drain has touched, by their indexes.
     allowances: FxHashMap<usize, Allowance>,
     /// The pods that have left and are not ready again, by uid.
     missing: BTreeMap<Str, Arc<PodInfo>>,
@@ -118,7 +123,8 @@ impl<'c, 'a> Course<'c, 'a> {
         course.finish(nodes)
     }
 
-    /// Whether all that is left are members that wait until the drained nodes are back.
+    /// Whether nothing is left to simulate, because all waiting members wait until the drained
+    /// nodes are back.
     fn awaits_reboot(&self) -> bool {
         let outlasts = |reboot| self.report.waits.iter().all(|wait| wait.seconds >= reboot);
         self.forecast.is_idle() && self.variation.reboot_seconds.is_some_and(outlasts)
@@ -142,7 +148,8 @@ impl<'c, 'a> Course<'c, 'a> {
         report.waits.retain(|wait| !pending.contains(&wait.pod));
 
         let groups_of = |pod: &PodInfo| view.memberships(pod).into_iter().map(|group| group.key);
-        // Such a database is not only interrupted: no node and no uncordon brings it back.
+        // If the API server refuses a member's replacement, an interrupted database counts as
+        // stopped, because neither a new node nor an uncordon brings it back.
         for group in self.forecast.refused().flat_map(|(pod, _)| groups_of(pod)) {
             report.stops.extend(report.interrupted.take(&group.to_string()));
         }
@@ -172,7 +179,8 @@ impl<'c, 'a> Course<'c, 'a> {
         let mut steps = Vec::new();
         loop {
             left.retain(|pod| !self.report.preempted.contains(&pod.key.to_string()));
-            // kubectl repeats a refused eviction only after five seconds.
+            // kubectl retries a refused eviction only after five seconds, so replacement pods may
+            // be scheduled before the next eviction.
             let leaves = |pod: &mut Arc<PodInfo>| {
                 let is_late = !self.variation.ignores_returns && self.forecast.overtakes();
                 !is_late && self.admit(node, pod)
@@ -201,7 +209,8 @@ impl<'c, 'a> Course<'c, 'a> {
         DrainedNode { node: info.name.clone(), steps, blocked, not_ready: info.is_not_ready() }
     }
 
-    /// Whether the eviction guard and the budgets let a pod go.
+    /// Tries to evict a pod. Returns true, and records the eviction, if both the eviction guard and
+    /// the pod's budgets allow it.
     fn admit(&mut self, node: NodeIndex, pod: &PodInfo) -> bool {
         let is_admitted =
             self.guard_refusal(pod, &self.absences.gone).is_none() && self.evict(node, pod);
@@ -225,7 +234,8 @@ impl<'c, 'a> Course<'c, 'a> {
         }
     }
 
-    /// Whether the budgets of a pod let it go.
+    /// Returns whether the pod's budgets or its operator allow its eviction. If so, the eviction is
+    /// charged to the budget.
     fn evict(&mut self, node: NodeIndex, pod: &PodInfo) -> bool {
         let places = self.drains.budgets.of_pod(&pod.uid);
         let [place] = places else { return places.is_empty() || Allowance::is_exempt(pod) };
@@ -259,7 +269,8 @@ impl<'c, 'a> Course<'c, 'a> {
         })
     }
 
-    /// The operator promotes only a ready member, so the drain has waited for one.
+    /// Records that the operator has replaced this primary. An operator promotes only a ready
+    /// member, so one member that the drain has moved counts as ready again.
     fn note_switchover(&mut self, primary: &PodInfo) {
         self.replaced.insert(primary.uid.clone());
         let groups = self.drains.dependents.groups.get(&primary.uid).into_iter().flatten();
@@ -281,7 +292,8 @@ impl<'c, 'a> Course<'c, 'a> {
         question(&DrainProgress { view, promoters, away: &away, is_cordoned: &is_cordoned })
     }
 
-    /// Takes evicted pods off their node. Until the drain has ended, all count as pending.
+    /// Takes evicted pods off their node, and returns the step for the report. The step lists all
+    /// replacements as pending, and `finish` later removes those that got a node.
     fn step(&mut self, node: NodeIndex, leaving: &[Arc<PodInfo>]) -> DrainStep {
         let mut members: Vec<_> = leaving.iter().filter(|pod| self.is_member(pod)).collect();
         members.sort_by_key(|member| &member.key);
@@ -294,7 +306,8 @@ impl<'c, 'a> Course<'c, 'a> {
         let mut pending = Vec::new();
         for pod in leaving {
             self.missing.insert(pod.uid.clone(), pod.clone());
-            // Only a ReplicaSet does not wait until the kubelet has ended the pod.
+            // Without a working kubelet, the pod stays Terminating. Only a ReplicaSet replaces it
+            // anyway.
             if has_kubelet || pod.is_of("ReplicaSet") {
                 self.forecast.remove(pod);
                 let returns = self.is_replaced(pod) && self.forecast.recreate(pod);
@@ -312,8 +325,8 @@ impl<'c, 'a> Course<'c, 'a> {
         }
     }
 
-    /// A Job counts an eviction as a failure, and may have no retry left. Every other course tries
-    /// what that does to its budget.
+    /// Whether the evicted pod gets a replacement. A Job counts an eviction as a failure and may
+    /// have no retries left. So with odd seeds, a Job's pod that has a budget is not replaced.
     fn is_replaced(&self, pod: &PodInfo) -> bool {
         let gives_up = pod.is_of("Job")
             && self.variation.seed % 2 == 1
@@ -321,13 +334,15 @@ impl<'c, 'a> Course<'c, 'a> {
         !gives_up && !longhorn::is_instance_manager(pod)
     }
 
-    /// Returns false if nothing has gone on.
+    /// Applies the forecast's events to the budgets and the report. Returns false if `events` is
+    /// None, which means that the forecast has made no progress.
     fn note(&mut self, events: Option<Vec<Event>>) -> bool {
         let Some(events) = events else { return false };
         for event in events {
             match event {
                 Event::Waits { pod, seconds } => {
-                    // Quorate ends the wait if the database needs the member.
+                    // A waiting member does not count as gone, because Quorate ends the wait if the
+                    // database needs the member.
                     self.absences.gone.remove(&pod.uid);
                     self.note_unsafe(&pod);
                     self.report.waits.push(MemberWait { pod: pod.key.to_string(), seconds });
@@ -340,7 +355,7 @@ impl<'c, 'a> Course<'c, 'a> {
                         self.note_unsafe(&pod);
                     }
                 }
-                // A pod that was not healthy stays so.
+                // The budget gains a healthy pod only if the evicted pod was healthy too.
                 Event::Starts(pod) => {
                     self.missing.remove(&pod.uid);
                     for place in self.drains.budgets.of_pod(&pod.uid) {
@@ -352,7 +367,7 @@ impl<'c, 'a> Course<'c, 'a> {
         true
     }
 
-    /// Preemption asks no budget, but each budget misses the pod.
+    /// Records a preempted pod. Budgets cannot prevent a preemption, but it still uses them up.
     fn note_preempted(&mut self, victim: &Arc<PodInfo>) {
         let pod = self.drains.scheduling.view.snapshot().pod(&victim.uid).unwrap_or(victim);
         self.report.preempted.insert(pod.key.to_string());
@@ -386,7 +401,8 @@ impl<'c, 'a> Course<'c, 'a> {
         !self.drains.scheduling.view.memberships(pod).is_empty()
     }
 
-    /// Why pods stay on their node, one reason for all pods of the same budgets.
+    /// Returns why the pods in `left` could not be evicted. Pods with the same budgets share a
+    /// reason.
     fn blocked(&mut self, node: NodeIndex, mut left: Vec<Arc<PodInfo>>) -> Vec<Drain> {
         let Drains { scheduling, budgets, .. } = self.drains;
         let name = scheduling.view.nodes().name(node);
@@ -455,12 +471,13 @@ impl<'c, 'a> Course<'c, 'a> {
     }
 }
 
-/// Whether a drain evicts a pod. It leaves those of DaemonSets and of the kubelet alone.
+/// Whether a drain evicts this pod. It skips finished pods, DaemonSet pods and static pods.
 fn is_evicted(pod: &PodInfo) -> bool {
     !pod.terminal && !pod.is_of("DaemonSet") && !pod.is_of("Node")
 }
 
-/// `kubectl drain` evicts nothing from a node that has pods without a controller.
+/// Returns an obstacle if some of these pods have no controller. Without `--force`, `kubectl drain`
+/// evicts nothing from such a node.
 fn without_controller(node: &Str, pods: &[Arc<PodInfo>]) -> Option<Drain> {
     let unmanaged = pods.iter().filter(|pod| pod.template.owner.is_none());
     let names: Vec<Str> = unmanaged.map(|pod| pod.key.to_string().into()).collect();

@@ -11,7 +11,8 @@ use crate::api::{Object, Objects, PodDisruptionBudget};
 use crate::placement::GroupStanding;
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
 
-/// Adds the budgets that are known. As the operator does, it overwrites one of the same name.
+/// Adds the budgets that operators are known to create. Each overwrites a budget of the same name
+/// in the manifests, as the operator would.
 pub(crate) fn add_budgets_of_operators(objects: &mut Objects) {
     for set in &objects.stateful_sets {
         if objects.gaps.budgets.get(&set.metadata.uid) != Some(&OperatorBudgets::KeepsPrimary) {
@@ -28,7 +29,8 @@ pub(crate) fn add_budgets_of_operators(objects: &mut Objects) {
     }
 }
 
-/// None unless the pod comes from manifests, and belongs to a custom resource.
+/// Returns what is known about the budgets that the pod's operator would create. Returns None
+/// unless the pod comes from manifests and belongs to a custom resource.
 pub(crate) fn budgets_of_operator(snapshot: &Snapshot, pod: &PodInfo) -> Option<OperatorBudgets> {
     let derived = pod.template.owner.as_ref().and_then(|set| snapshot.gaps.budgets.get(&set.uid));
     derived.copied().or_else(|| {
@@ -38,8 +40,9 @@ pub(crate) fn budgets_of_operator(snapshot: &Snapshot, pod: &PodInfo) -> Option<
     })
 }
 
-/// The databases on these nodes whose budgets are not known, and the custom resources whose pods
-/// are not known either. A pooler does not count, because it starts on any other node.
+/// Returns the databases on these nodes whose operators may create unknown budgets, and the custom
+/// resources whose pods are unknown. Poolers are left out, because they can start on any other
+/// node.
 pub(crate) fn unknown_budgets(
     snapshot: &Snapshot,
     groups: &[GroupStanding<'_>],

@@ -25,9 +25,9 @@ pub(crate) const REMEDY: &str = "give these volumes a copy on another node (not 
 /// What the PersistentVolumes show about the copies of Longhorn's volumes.
 #[derive(Default)]
 pub(crate) struct LonghornCopies<'a> {
-    /// The volumes whose only copy is on a node.
+    /// For each node, the volumes whose only copy is on that node.
     last: BTreeMap<NodeIndex, Vec<&'a VolumeInfo>>,
-    /// The other volumes. Their copies can be on any node.
+    /// The Longhorn volumes for which it is not known which nodes have their copies.
     unlocated: Vec<&'a VolumeInfo>,
 }
 
@@ -47,7 +47,8 @@ impl<'a> LonghornCopies<'a> {
         copies
     }
 
-    /// Why Longhorn keeps the budget of a node. With a namespace, only its volumes count.
+    /// Returns why Longhorn keeps the budget that blocks this node's drain, or None if it removes
+    /// the budget. If `namespace` is set, only volumes claimed from that namespace count.
     pub(crate) fn refusal(&self, node: NodeIndex, namespace: Option<&str>) -> Option<String> {
         let volumes = self.last.get(&node)?.iter().copied().filter(|volume| {
             namespace.is_none() || volume.claim.as_ref().map(|claim| &*claim.namespace) == namespace
@@ -55,7 +56,8 @@ impl<'a> LonghornCopies<'a> {
         Some(format!("the node has the last copy of {}, so {KEEPS_BUDGET}", names(volumes)?))
     }
 
-    /// Names the volumes that may have all their copies on this many nodes.
+    /// Returns a warning about the volumes whose copies could all be on the drained nodes, because
+    /// they have at most `nodes` copies in unknown places.
     pub(crate) fn warning(&self, nodes: usize) -> Option<String> {
         let volumes =
             self.unlocated.iter().copied().filter(|volume| {
@@ -73,7 +75,8 @@ pub(crate) fn is_instance_manager(pod: &PodInfo) -> bool {
     pod.labels.get(COMPONENT).is_some_and(|component| &**component == INSTANCE_MANAGER)
 }
 
-/// Whether Longhorn has created the budget for this pod. It names both after the InstanceManager.
+/// Whether this pod is a Longhorn instance manager, and the budget is one that Longhorn has created
+/// for such a pod. Longhorn names both after the InstanceManager.
 pub(crate) fn manages(budget: &PodDisruptionBudget, pod: &PodInfo) -> bool {
     is_instance_manager(pod) && budget.metadata.name.starts_with(INSTANCE_MANAGER)
 }
@@ -86,7 +89,7 @@ fn only_node(view: &View<'_>, volume: &VolumeInfo) -> Option<NodeIndex> {
     nodes.next().copied().filter(|_| nodes.next().is_none())
 }
 
-/// Names volumes by their claims; none if there is no volume.
+/// Lists volumes for a message, by the names of their claims. Returns None if there are no volumes.
 fn names<'a>(volumes: impl Iterator<Item = &'a VolumeInfo>) -> Option<String> {
     let names: Vec<Str> = volumes
         .map(|volume| match &volume.claim {

@@ -1,4 +1,4 @@
-//! What `kubectl drain` would do. `what-if drain` and the audit both ask here.
+//! Simulates `kubectl drain`, for both `what-if drain` and the audit.
 //!
 //! Nobody controls in which order pods leave and come back, or which of equal nodes they get. So a
 //! drain is played several times.
@@ -24,13 +24,13 @@ use crate::placement::Promoters;
 use crate::safety::GUARD_LABEL;
 use crate::snapshot::{NodeIndex, Snapshot};
 
-/// How many random variations are played.
+/// How many random orders of a drain are simulated by default.
 const VARIATIONS_MIN: u64 = 16;
-/// The same once a pod has preempted, or has found no node.
+/// How many random orders are simulated once a pod has preempted another, or has found no node.
 const VARIATIONS_MAX: u64 = 256;
-/// No further variation starts once the schedulers have run this often.
+/// No further order is simulated once the schedulers have run this many times.
 const PLACEMENTS_MAX: usize = 3_000;
-/// How often the pods that found no node are put at the end of the order of evictions.
+/// The most reruns of a drain in which the pods that found no node are evicted last.
 const REORDERINGS_MAX: usize = 8;
 
 /// What all drains of one cluster have in common.
@@ -57,9 +57,9 @@ impl<'a> Drains<'a> {
         }
     }
 
-    /// The steps of the worst order, with what any order does to the databases. A drain that hangs
-    /// in one order can stop a database in another. With a `copy` of the cluster, the drain is
-    /// played only once.
+    /// Simulates the drain in many orders. Returns the steps of the worst order, with the harm that
+    /// any order does to databases: a drain that hangs in one order can stop a database in another.
+    /// If a `copy` of the cluster is given, the drain is simulated only once.
     pub(crate) fn worst(&self, nodes: &[NodeIndex], copy: Option<Snapshot>) -> DrainReport {
         let is_large = copy.is_some();
         let outcomes: Vec<Outcome> = match is_large {
@@ -94,8 +94,9 @@ impl<'a> Drains<'a> {
         DrainReport { depends_on_chance, may_complete, orders_limited_to, ..worst }
     }
 
-    /// Plays a drain in the order of the names, then with the pods last that have found no node,
-    /// and then in random orders.
+    /// Simulates a drain repeatedly, and yields each outcome. The first run evicts pods by name.
+    /// The next runs evict last the pods that found no node, and the remaining runs use random
+    /// orders.
     pub(crate) fn outcomes(
         &self,
         nodes: &[NodeIndex],

@@ -6,14 +6,15 @@ use serde::Serialize;
 
 use crate::model::Str;
 
-/// The nodes in the order in which they are drained.
+/// The result of a simulated drain. `nodes` is in the order in which the nodes are drained.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DrainReport {
     pub nodes: Vec<DrainedNode>,
     /// The databases that would stop at some time, in any of the orders.
     pub stops: BTreeSet<String>,
-    /// The databases that can never lose a member, and are down until it runs elsewhere.
+    /// The databases that cannot lose any member, and so are down until the evicted member runs
+    /// again.
     pub interrupted: BTreeSet<String>,
     /// The databases that lose a member, and do not serve even before the drain.
     pub already_down: BTreeSet<String>,
@@ -21,37 +22,42 @@ pub struct DrainReport {
     pub may_stop: BTreeMap<String, String>,
     /// What may block the drain, but cannot be checked.
     pub may_block: Vec<String>,
-    /// The databases of manifests whose operators may create budgets that are not known.
+    /// The databases from manifests whose operators may create PodDisruptionBudgets that Quorate
+    /// does not know.
     pub unknown_budgets: BTreeSet<String>,
-    /// The drain goes on only once moved members are unsealed. This fails no gate.
+    /// Whether the drain continues only after somebody unseals the moved members, as in Vault. This
+    /// does not make a CI check fail.
     pub waits_for_unsealing: bool,
-    /// The databases that lose a member and serve by their rule, each with a missing fact that
-    /// the rule rests on. This fails no gate either.
+    /// The databases that lose a member and keep serving according to their quorum rule, although a
+    /// fact behind that rule is unknown. The value names that fact. This does not make a CI check
+    /// fail.
     pub unknown: BTreeMap<String, String>,
     /// Pods would stay pending, but Karpenter manages the nodes and may add one for them.
     pub may_add_node: bool,
-    /// The pods on other nodes that lose their place to evicted ones.
+    /// The pods on other nodes that are preempted to make room for evicted pods.
     pub preempted: BTreeSet<String>,
-    /// Those that do in another order, or with another choice among equal victims.
+    /// Further pods that are preempted only in another order, or with another choice among equal
+    /// victims.
     pub may_be_preempted: BTreeSet<String>,
     /// The members of databases that have no node in the end, also preempted ones.
     pub pending_members: BTreeSet<String>,
     /// Why pods stay pending, unless it is because they fit on no node.
     pub pending_because: BTreeMap<String, String>,
-    /// Another order of the pods, or another choice among equal nodes, has another result. The
-    /// report shows the worst one.
+    /// Whether the result depends on the order of the pods, or on the choice among equal nodes. If
+    /// so, the report shows the worst result.
     pub depends_on_chance: bool,
-    /// The drain is blocked in that result, but not in all.
+    /// Whether the drain is blocked in the reported order, but completes in another one.
     pub may_complete: bool,
-    /// The members of Quorate for which no safe node has room.
+    /// The members that Quorate schedules, and for which no safe node has room.
     pub without_safe_room: Vec<String>,
-    /// Those of them that wait before they take an unsafe node.
+    /// The members in `without_safe_room` that wait for a safe node before they take an unsafe one.
     pub waits: Vec<MemberWait>,
     /// The pods of which it is not known whether they come back, each with the reason.
     pub unknown_returns: BTreeMap<String, String>,
-    /// The databases of these pods, and all others about which something is not known.
+    /// The databases of the pods in `unknown_returns`, and all others about which a fact is
+    /// missing.
     pub unknown_databases: BTreeSet<String>,
-    /// How many orders were played, if a limit on work has left out others.
+    /// How many orders were simulated. It is set only if a work limit has prevented further ones.
     pub orders_limited_to: Option<usize>,
 }
 
@@ -75,7 +81,7 @@ pub struct DrainStep {
     pub other_pods: usize,
     /// The members whose operators first make another member the primary.
     pub replaced_primaries: Vec<String>,
-    /// Those that get no other node afterwards.
+    /// The pods of this step whose replacements find no node.
     pub pending: Vec<String>,
 }
 
@@ -84,7 +90,8 @@ pub struct DrainStep {
 #[serde(rename_all = "camelCase")]
 pub struct Drain {
     pub node: Str,
-    /// The PodDisruptionBudget with its namespace, or those that select the same pod.
+    /// The blocking PodDisruptionBudget as `namespace/name`, or all of them if several select a
+    /// pod. It can also be `no controller` or `eviction guard`.
     pub blocked_by: String,
     pub because: String,
 }
@@ -101,7 +108,8 @@ impl DrainReport {
         self.nodes.iter().any(|node| !node.blocked.is_empty())
     }
 
-    /// Adds what another order does to the databases.
+    /// Merges in the effects on databases from `other`, the report of another order of the same
+    /// drain.
     pub(super) fn unite(&mut self, mut other: Self) {
         self.may_be_preempted.extend(&other.preempted - &self.preempted);
         self.stops.append(&mut other.stops);
@@ -113,8 +121,9 @@ impl DrainReport {
         self.unknown_databases.append(&mut other.unknown_databases);
     }
 
-    /// Adds what happens only if the pods in `unknown_returns` stay away, as they do in `other`.
-    /// In `unsealed`, those of them come back that only have to be unsealed.
+    /// Adds warnings about what happens if the pods in `unknown_returns` never come back. `other`
+    /// is the report of a drain in which none of them does. `unsealed` simulates a drain in which
+    /// the pods that only have to be unsealed do come back.
     pub(super) fn add_doubts(&mut self, other: Self, unsealed: impl FnOnce() -> Self) {
         if other.is_blocked() && !self.is_blocked() {
             if unsealed().is_blocked() {
@@ -129,7 +138,8 @@ impl DrainReport {
         }
     }
 
-    /// Leaves each database in the worst of its lists.
+    /// Removes a database from the milder lists, such as `may_stop`, if it is in a worse one, such
+    /// as `stops`.
     pub(super) fn drop_milder(&mut self) {
         let Self { may_stop, stops, interrupted, already_down, unknown, .. } = self;
         let is_listed = |group: &String| {

@@ -13,20 +13,21 @@ use crate::snapshot::{PodInfo, View};
 /// The groups of each member, by its uid.
 pub(crate) type GroupsByPod<'a> = FxHashMap<&'a Str, Vec<&'a GroupStanding<'a>>>;
 
-/// The databases that each pod matters to.
+/// For each pod, the groups that are affected if it is evicted.
 #[derive(Default)]
 pub(crate) struct Dependents<'a> {
     pub(crate) groups: GroupsByPod<'a>,
-    /// The groups that need the database of a member.
+    /// By the uid of a member, the groups of other databases that depend on the member's database.
     clients: GroupsByPod<'a>,
 }
 
 /// The members that a drain has taken, by uid.
 #[derive(Default)]
 pub(super) struct Absences {
-    /// Those that have no node.
+    /// The evicted or preempted members that have no new node yet.
     pub gone: BTreeSet<Str>,
-    /// Those for which no budget has made the drain wait, so that they may not be ready yet.
+    /// The evicted members that may not be ready yet, because no budget has made the drain wait for
+    /// them.
     pub unprotected: BTreeSet<Str>,
 }
 
@@ -74,7 +75,7 @@ impl<'a> Dependents<'a> {
             {
                 report.may_stop.insert(name.clone(), Gap::NoOperator.to_string());
             }
-            // Such a database may not survive even one loss.
+            // If its quorum rule is not known, the database may not survive even one loss.
             if let Some(cause) = group.pods.why_without_rule() {
                 report.may_stop.insert(name.clone(), cause.to_string());
             }
@@ -104,7 +105,8 @@ impl<'a> Dependents<'a> {
 }
 
 impl Absences {
-    /// If the budget of the member is used up, the drain has waited for an earlier one.
+    /// Records the eviction of a member. If earlier evictions had used up its budget, the drain
+    /// must have waited for one of those members, so that member counts as ready again.
     pub(super) fn add_evicted(&mut self, uid: &Str, budgets: &BudgetIndex<'_>) {
         self.gone.insert(uid.clone());
         let places = budgets.of_pod(uid);
@@ -121,7 +123,8 @@ impl Absences {
     }
 }
 
-/// Whether a database with this gap may need a member that its rule can spare.
+/// Whether this missing fact could mean that the database needs a member that, according to its
+/// quorum rule, it can lose.
 fn bears_on_one_member(gap: &Gap) -> bool {
     matches!(
         gap,

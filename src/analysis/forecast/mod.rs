@@ -79,7 +79,7 @@ pub(crate) struct Forecast<'a> {
     /// All pods that have left and are not ready again.
     absent: Arc<Disrupted>,
     quotas: QuotaChanges,
-    /// The pods of which it is not known whether they come back, each with the reason.
+    /// The pods whose return is uncertain, each with the reason.
     doubts: BTreeMap<PodKey, String>,
     /// Whether the pods in `doubts` are assumed to stay pending. Otherwise, they are placed as
     /// usual.
@@ -87,13 +87,13 @@ pub(crate) struct Forecast<'a> {
     /// The pods that somebody may have to unseal, each with the reason. They are kept apart from
     /// `doubts`, because whoever runs such a database expects this after each restart.
     sealed: BTreeMap<PodKey, String>,
-    /// Whether these are assumed to stay away too.
+    /// Whether the pods in `sealed` are assumed to stay away, because nobody unseals them.
     stays_sealed: bool,
     retries: usize,
     placements: usize,
 }
 
-/// A pod that has left, and the one that takes its place. Both have the same uid.
+/// A pod that has left, and its replacement. The forecast gives both the same uid.
 struct Successor {
     old: Arc<PodInfo>,
     new: Arc<PodInfo>,
@@ -137,8 +137,9 @@ impl<'a> Scheduling<'a> {
         }
     }
 
-    /// The nodes that `Required` levels refuse to a pod of a scheduler that is not known here. It
-    /// may be Quorate under another name.
+    /// For a pod of an unknown scheduler, returns the nodes that its policy's `Required` levels
+    /// forbid, because that scheduler may be Quorate under another name. For other pods, the set is
+    /// empty.
     pub(crate) fn refused_by_policy(&self, pod: &PodInfo, view: &View<'_>) -> NodeSet {
         match self.knows_scheduler(pod) {
             true => NodeSet::default(),
@@ -159,12 +160,13 @@ impl Forecast<'_> {
         self
     }
 
-    /// Moves the pods in a second snapshot of the cluster. That is faster for hundreds of pods.
+    /// Makes the forecast move pods in `copy`, a second snapshot of the cluster, instead of in an
+    /// overlay. That is faster for hundreds of pods.
     pub(crate) fn on_copy(self, copy: Option<Snapshot>) -> Self {
         Self { copy, ..self }
     }
 
-    /// Tries what a change of the pods' templates would do.
+    /// Applies `edit` to the spec of each replacement pod, to try out a change of the templates.
     pub(crate) fn editing(self, edit: fn(&mut PodSpec)) -> Self {
         Self { edit, ..self }
     }
@@ -183,7 +185,8 @@ impl Forecast<'_> {
         (self.changes, self.quotas)
     }
 
-    /// Why it is not known whether a pod comes back. A pod that is stuck anyway leaves no doubt.
+    /// Returns why it is uncertain whether this pod comes back. Returns None if there is no doubt,
+    /// which includes a pod that is certainly stuck.
     pub(crate) fn doubt_about(&self, pod: &PodKey) -> Option<&String> {
         let is_stuck = self.absent.contains_key(pod) && self.retries <= RETRIES_MAX;
         self.doubts.get(pod).or_else(|| self.sealed.get(pod)).filter(|_| !is_stuck)
@@ -378,7 +381,8 @@ impl Forecast<'_> {
 
         self.placements += 1;
         let mut chance = self.chance.take();
-        // kube-scheduler has no rule for victims that have started in the same second.
+        // Break ties between victims at random for kube-scheduler, which has no defined order for
+        // pods that started in the same second.
         let lots = chance.as_mut().filter(|_| !self.scheduling.schedulers.is_quorate(new));
         let view = self.view().with_victim_seed(lots.map(RngExt::random));
         let found = self.land(old, new, &view, &self.working, &mut |nodes| match &mut chance {

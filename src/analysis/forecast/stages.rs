@@ -1,7 +1,7 @@
 //! The stages that a new pod has to pass: its turn, its admission, its scheduler and its volumes.
 //!
-//! A drain or a loss takes many pods through them at once. The replay of advice takes one at a
-//! time, because its steps fix the order and often the node.
+//! The simulation of a drain or a failure takes many pods through these stages at once. The safety
+//! check of advice takes one pod at a time, because its steps fix the order and often the node.
 
 use super::{Forecast, Scheduling};
 use crate::framework::Diagnosis;
@@ -18,14 +18,15 @@ pub(crate) enum Obstacle {
     NotAdmitted(Refusal),
     NoScheduler,
     Refused(Box<Diagnosis>),
-    /// Its scheduler gives it a node on which it does not start.
+    /// The pod gets a node, but its volume cannot be attached there.
     NoAttachment,
-    /// It may come back, but the forecast assumes the worst.
+    /// It is uncertain whether the pod comes back, and the forecast assumes that it does not.
     InDoubt,
 }
 
 impl Obstacle {
-    /// None if the filters refuse the pod.
+    /// Describes the obstacle for a report. Returns None for `Refused` and `InDoubt`, which callers
+    /// describe themselves.
     pub(crate) fn reason(&self, pod: &PodInfo) -> Option<String> {
         Some(match self {
             Self::NoScheduler => format!("scheduler {} does not run", pod.template.scheduler_name),
@@ -36,7 +37,8 @@ impl Obstacle {
         })
     }
 
-    /// Why no advice may restart a pod whose successor `new` meets this obstacle.
+    /// Converts this obstacle for the replacement pod `new` into the reason why advice must not
+    /// restart the old pod.
     pub(crate) fn blocker(self, new: &PodInfo) -> Blocker {
         let pod = new.key.name.clone();
         match self {
@@ -77,7 +79,8 @@ impl Forecast<'_> {
         let Scheduling { domains, schedulers, .. } = self.scheduling;
         let mut open = open.clone();
         open.difference_with(&self.scheduling.refused_by_policy(new, view));
-        // Only a member with a claim gets a hold, which shows its old node if that still works.
+        // Tell the scheduler the pod's old node only if a hold would record it: the pod has a
+        // claim, and that node still works.
         let works =
             view.nodes().find(&old.node_name).is_some_and(|node| self.working.contains(node));
         let old_node = (old.has_claims() && works).then_some(&old.node_name);
@@ -88,8 +91,8 @@ impl Forecast<'_> {
         Ok((landing, seconds))
     }
 
-    /// No filter checks that a node has the driver of a volume, or that a `ReadWriteOnce` volume is
-    /// not in use on another node.
+    /// Fails if the pod's volumes cannot be attached to `node`: the node lacks the CSI driver, or a
+    /// `ReadWriteOnce` volume is in use on another node. No scheduler filter checks either.
     pub(crate) fn attach(&self, old: &PodInfo, node: NodeIndex) -> Result<(), Obstacle> {
         let before = self.scheduling.view;
         let is_taken = sharers_of_disks(before, old).any(|(_, other)| {

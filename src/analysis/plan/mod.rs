@@ -1,4 +1,4 @@
-//! The fewest moves after which no single failure stops a database.
+//! Plans the fewest moves of members after which no single failure stops a database.
 
 mod planner;
 mod rebuilds;
@@ -28,22 +28,22 @@ use crate::moves::{self, Remainder, RoleChange};
 use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, Topology};
 use crate::snapshot::{Snapshot, View};
 
-/// What is asked.
+/// The input of a plan: the cluster, its schedulers and its failure domains.
 #[derive(Clone, Copy)]
 pub struct PlanQuestion<'a> {
     /// The cluster as it is.
     pub view: &'a View<'a>,
     pub schedulers: Schedulers<'a>,
     pub topology: &'a Topology,
-    /// Where the commands for each operator come from.
+    /// The presets, which provide the commands for each operator.
     pub presets: &'a [Preset],
     /// The pods as they are declared.
     pub pods: &'a [api::Pod],
-    /// Only the databases of this namespace; none for all.
+    /// If set, only the databases of this namespace are planned.
     pub namespace: Option<&'a str>,
 }
 
-/// A relocation, a change of roles, or the end of a move that was interrupted.
+/// One action of a plan: a member moves, members change roles, or an interrupted move is finished.
 #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 pub(crate) enum Planned {
     Departure(Box<moves::Move>),
@@ -53,7 +53,7 @@ pub(crate) enum Planned {
 
 #[cfg(feature = "kubernetes")]
 impl Planned {
-    /// What a person has to agree to.
+    /// Returns the risks of this action that a person has to accept before it is carried out.
     pub(crate) fn restrictions(&self) -> Vec<crate::safety::Restriction> {
         match self {
             Self::Departure(planned) => planned.restrictions.clone(),
@@ -62,14 +62,15 @@ impl Planned {
     }
 }
 
-/// Plans the moves. `copy` is the same cluster a second time. The members move in it, so that it
-/// shows the cluster after the plan.
+/// Plans the moves. `copy` must be a second snapshot of the same cluster. The moves are applied to
+/// it, so afterwards it shows the cluster after the plan.
 pub fn plan(question: &PlanQuestion<'_>, copy: &mut Snapshot) -> Plan {
     plan_and_moves(question, copy, false).0
 }
 
-/// The same, with what is behind each move. Interrupted moves come first, then changes of roles,
-/// and then rebuilds. A database that gets one of these gets no other move in the same plan.
+/// Like [`plan`], but also returns the action behind each move. Interrupted moves come first, then
+/// changes of roles, and then rebuilds. A database that gets one of these gets no other move in the
+/// same plan.
 pub(crate) fn plan_and_moves(
     question: &PlanQuestion<'_>,
     copy: &mut Snapshot,

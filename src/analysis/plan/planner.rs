@@ -1,4 +1,5 @@
-//! Repairs one database after the other, and tries another order if they are in each other's way.
+//! Plans moves for one database after the other. If the databases compete for room, it tries them
+//! in another order.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,13 +18,14 @@ use crate::placement::{FailureDomains, GroupStanding};
 use crate::safety::{Crowding, Exposure, Restriction};
 use crate::snapshot::{PodInfo, Snapshot, View};
 
-/// The databases are repaired in so many different orders at most.
+/// The most orders of the databases that the planner tries.
 const ORDERS_MAX: usize = 4;
 
-/// A database that found no room gets another chance after the others have moved.
+/// The most passes over the databases in one order. A database that found no room is tried again
+/// after the others have moved.
 const ROUNDS_MAX: usize = 3;
 
-/// A move, and the databases that share members with its own.
+/// A planned move, with the member's group and all groups that share members with it.
 #[derive(Clone, Debug)]
 pub(super) struct Moved {
     pub groups: Vec<GroupKey>,
@@ -35,12 +37,13 @@ pub(super) struct Planner<'s, 'a> {
     replay: &'s Replay<'s>,
     trial: Trial<'s>,
     moves: Vec<Moved>,
-    /// The databases that are crowded, those that share members together.
+    /// The groups that have too many members in one domain. Groups that share members form one
+    /// entry.
     crowded: Vec<Vec<GroupKey>>,
 }
 
-/// How good a plan is. Less is better: failures that still stop a database, moves, new volumes and
-/// closed nodes.
+/// The cost of a plan, where less is better. It compares, in this order: the failures that still
+/// stop a database, the moves, the new volumes, and the nodes closed during moves.
 type Cost = (Exposure, usize, usize, usize);
 
 impl<'s, 'a> Planner<'s, 'a> {
@@ -57,7 +60,8 @@ impl<'s, 'a> Planner<'s, 'a> {
         self.moves
     }
 
-    /// Moves members until no domain is crowded that need not be.
+    /// Plans moves until no domain has too many members of a database, as far as moves can achieve
+    /// that.
     pub(super) fn repair_all(&mut self, today: &[&GroupStanding<'_>]) {
         self.crowded = together(today, &self.replay.domains);
         let mut order: Vec<usize> = (0..self.crowded.len()).collect();
@@ -83,7 +87,8 @@ impl<'s, 'a> Planner<'s, 'a> {
         }
     }
 
-    /// Those of the databases that would do better if they came first. It takes all moves back.
+    /// Returns the entries of `in_trouble` that would get a better result if they were planned
+    /// first. As a side effect, undoes all moves planned so far.
     fn hindered(&mut self, in_trouble: BTreeSet<usize>) -> BTreeSet<usize> {
         let results: Vec<_> = in_trouble.iter().map(|place| self.result_of(*place)).collect();
         let mut hindered = BTreeSet::new();
@@ -96,7 +101,8 @@ impl<'s, 'a> Planner<'s, 'a> {
         hindered
     }
 
-    /// How exposed one of the crowded databases still is, and how many moves it has made.
+    /// Returns how exposed to failures the entry `place` of `crowded` still is, and its number of
+    /// moves.
     fn result_of(&self, place: usize) -> (Exposure, usize) {
         let groups = &self.crowded[place];
         let moves = self.moves.iter().filter(|moved| moved.groups == *groups);
@@ -108,7 +114,7 @@ impl<'s, 'a> Planner<'s, 'a> {
         self.moves.clear();
     }
 
-    /// Why databases are crowded that need not be.
+    /// For each group that still needs moves after the planning, returns what prevents them.
     pub(super) fn obstacles(&self) -> BTreeMap<GroupKey, Obstacle> {
         let view = self.trial.view();
         let domains = &self.replay.domains;
@@ -121,8 +127,9 @@ impl<'s, 'a> Planner<'s, 'a> {
         found.collect()
     }
 
-    /// Repairs the databases in this order. Returns those that are in the way of others, or others
-    /// in theirs.
+    /// Plans the databases in this order. Returns the cost, and the databases that stayed crowded
+    /// after a pass or needed more than their minimum of moves, possibly because others took their
+    /// room.
     fn repair_in(&mut self, order: &[usize]) -> (Cost, BTreeSet<usize>) {
         let mut in_trouble = BTreeSet::new();
         let mut left: Vec<usize> = order.to_vec();
@@ -153,7 +160,8 @@ impl<'s, 'a> Planner<'s, 'a> {
         (cost, in_trouble)
     }
 
-    /// Repairs databases that share members.
+    /// Plans the moves for one set of groups that share members, and applies them to the trial
+    /// cluster.
     fn repair(&mut self, groups: &[GroupKey]) {
         let schedulers = self.question.schedulers;
         let view = self.trial.view();
@@ -170,7 +178,7 @@ impl<'s, 'a> Planner<'s, 'a> {
     }
 }
 
-/// No member moves twice.
+/// Answers as the replay does, except that a member that has already moved may not move again.
 impl Members for Planner<'_, '_> {
     fn successor<'v>(
         &self,
@@ -186,15 +194,16 @@ impl Members for Planner<'_, '_> {
     }
 }
 
-/// Members that are missing or down have to come back first.
+/// Whether moves would make this group safer. Always false while members are missing or down,
+/// because those have to come back first.
 fn needs_moves(group: &GroupStanding<'_>, domains: &FailureDomains) -> bool {
     group.placed >= group.size
         && group.availability.down.is_empty()
         && Crowding::of(group, domains).moves_min() > 0
 }
 
-/// The crowded databases, the worst first. Those that share members, directly or through others,
-/// are together.
+/// Returns the groups that need moves, the worst first. Groups that share members, directly or
+/// through other groups, form one entry.
 fn together(groups: &[&GroupStanding<'_>], domains: &FailureDomains) -> Vec<Vec<GroupKey>> {
     let mut sets = UnionFind::<usize>::new(groups.len());
     let mut first_of: FxHashMap<&Str, usize> = FxHashMap::default();
@@ -214,7 +223,8 @@ fn together(groups: &[&GroupStanding<'_>], domains: &FailureDomains) -> Vec<Vec<
         }
     }
 
-    // A database that one host stops is also stopped by the rack and the zone of that host.
+    // Rank by the number of levels at which a failure stops the group. A group that one host stops
+    // ranks first, because that host's rack and zone stop it too.
     let stopping_levels = |group: &&GroupStanding<'_>| {
         group.spread_levels().filter(|level| !level.lost_by.is_empty()).count()
     };

@@ -22,12 +22,13 @@ use crate::steps::Step;
 #[derive(Default)]
 pub(super) struct Rebuilds {
     pub moves: Vec<Moved>,
-    /// Why the other lost members stay as they are.
+    /// For groups whose lost members cannot be rebuilt, the reason.
     pub blocked: BTreeMap<GroupKey, Obstacle>,
 }
 
 impl Rebuilds {
-    /// Also places the members in `copy`, so that two do not count on the same disk.
+    /// Plans a new node and volume for each member that has lost its host. The members are also
+    /// placed in `copy`, so that two of them do not count on the same free disk.
     pub(super) fn plan(
         question: &PlanQuestion<'_>,
         replay: &Replay<'_>,
@@ -38,7 +39,7 @@ impl Rebuilds {
         let nodes = view.nodes().present();
         let mut found = Self::default();
         let mut lost = BTreeMap::new();
-        // In a dump without nodes, each local volume looks lost.
+        // Plan nothing for a dump without nodes, in which every local volume would look lost.
         for group in today.iter().filter(|_| !nodes.is_empty()) {
             let orphans = group.pods.voters().filter(|it| !nodes.contains(it.node));
             let pods = group.pods.waiting.values().chain(orphans.map(|member| &member.pod));
@@ -66,7 +67,8 @@ impl Rebuilds {
     }
 }
 
-/// Why a pending member that cannot reach a local volume does not count as lost.
+/// Returns why a pending member is not rebuilt although it cannot reach a local volume: its host
+/// has only lost a label, or only some of its volumes are gone.
 fn why_not_lost(view: &View<'_>, pod: &PodInfo) -> Option<Blocker> {
     let name = pod.key.name.clone();
     if let Some(node) = host_without_label(view, pod) {
@@ -92,7 +94,8 @@ pub(super) fn may_rebuild(
     Grant::of(view, domains, pod).map(drop)
 }
 
-/// `planned` is the cluster after the earlier rebuilds.
+/// Plans the move that gives one lost member a new node and volume. `planned` is the cluster after
+/// the earlier rebuilds.
 fn rebuild(
     question: &PlanQuestion<'_>,
     replay: &Replay<'_>,
@@ -131,8 +134,8 @@ fn rebuild(
     Ok(rebuild.steered_to(&to, &view))
 }
 
-/// Fails unless the commands for this set-up have run on the real database. Returns what they need
-/// besides a new volume.
+/// Fails unless Quorate's rebuild commands have been tested on this kind of database. Returns the
+/// extra step with which the member rejoins, if a new volume is not enough.
 fn procedure(
     question: &PlanQuestion<'_>,
     pod: &PodInfo,
@@ -141,7 +144,7 @@ fn procedure(
     let view = question.view;
     let replacement = group.definition.remedy.of(&pod.labels).replace.as_ref();
     if let Some(tested) = replacement.filter(|it| it.tested.is_some()) {
-        // Its last command waits for all members.
+        // The procedure's last command waits for all members, so the others have to be up.
         if tested.wait.is_some() {
             members_are_up(view, group, Some(pod), &BTreeSet::new())?;
         }
@@ -157,7 +160,7 @@ fn procedure(
     };
     match group.voters().first() {
         Some(other) if runs(&ETCD) => {
-            // etcd refuses a new member otherwise.
+            // etcd refuses to add a member unless the other members are up.
             members_are_up(view, group, Some(pod), &BTreeSet::new())?;
             Rejoin::of(view, pod, &other.pod).map(Some)
         }

@@ -1,4 +1,4 @@
-//! What comes out: `docs/reference/json.md` describes every field.
+//! The types of a plan's report. `docs/reference/json.md` describes every field.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +29,7 @@ pub struct Plan {
     pub databases: usize,
     pub before: Failures,
     pub after: Failures,
-    /// In the order in which they have to be made.
+    /// The moves, in the order in which they have to be made.
     pub moves: Vec<Move>,
     /// What the moves do not repair.
     pub remaining: Vec<Remaining>,
@@ -42,7 +42,7 @@ pub struct Plan {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Failures {
-    /// How many there are: a domain counts once for each database that it would stop.
+    /// The number of failures. A domain counts once for each database that its failure would stop.
     pub stops: usize,
     pub databases: Vec<AtRisk>,
 }
@@ -51,13 +51,13 @@ pub struct Failures {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct AtRisk {
-    /// With its namespace.
+    /// The name of the database, with its namespace.
     pub name: String,
-    /// Such as `host b1`.
+    /// The domains whose failure stops the database, such as `host b1`.
     pub domains: Vec<Str>,
 }
 
-/// A member that moves to another node, or whose role does.
+/// One step of a plan: a member moves to another node, or hands its role to another member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Move {
@@ -73,9 +73,11 @@ pub struct Move {
     pub database: String,
     /// Whether its volume cannot be used on the new node, so that it needs a new one.
     pub pinned: bool,
-    /// Whether nothing shows which nodes can use its volumes. There are no commands then.
+    /// Whether it is unknown which nodes can use the member's volumes. The move then has no
+    /// commands.
     pub unknown_volumes: bool,
-    /// Nodes that its scheduler might select. New pods are kept off them during the move.
+    /// The nodes that are closed to new pods during the move, because the member's scheduler might
+    /// choose them instead of `to`.
     pub cordoned: Vec<Str>,
     /// What to do, in a sentence.
     pub text: String,
@@ -83,17 +85,18 @@ pub struct Move {
     pub steps: Vec<Step>,
     /// Whether the commands wait until the member is ready again.
     pub waits: bool,
-    /// What has to be true before the next move, to be read after `when`.
+    /// The condition for starting the next move, worded to follow the word "when".
     pub until: String,
 }
 
-/// A database that single failures still stop after the plan, that is down, or that is not rebuilt.
+/// A database that the plan does not make safe: a single failure still stops it, it is down, or a
+/// lost member cannot be rebuilt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Remaining {
-    /// With its namespace.
+    /// The name of the database, with its namespace.
     pub database: String,
-    /// The domains that stop it. None if it is down already.
+    /// The domains whose failure stops the database. Empty if it is down already.
     pub domains: Vec<Str>,
     pub because: String,
     /// What helps, if it is known.
@@ -111,7 +114,8 @@ pub(super) struct PlanWriter<'s, 'a> {
 }
 
 impl Plan {
-    /// Points all commands at one cluster.
+    /// Adds `flags`, such as `--context`, to all commands, so that they run against the right
+    /// cluster.
     pub(crate) fn connect(&mut self, flags: &[String]) {
         let moves = self.moves.iter_mut().map(|moved| (&mut moved.steps, &mut moved.commands));
         let remaining = self.remaining.iter_mut().map(|left| (&mut left.steps, &mut left.commands));
@@ -220,9 +224,11 @@ impl PlanWriter<'_, '_> {
     fn moves(&self, moves: &[Moved]) -> Vec<(Move, Planned)> {
         let groups: BTreeMap<&GroupKey, &GroupStanding<'_>> =
             self.today.iter().map(|group| (&group.key, group)).collect();
-        // How far commands get each set of databases; none once a person has taken over.
+        // For each set of groups, the cluster state after its commands so far. It becomes None
+        // after a move that a person has to make, and the later moves then get no commands.
         let mut progress: BTreeMap<&[GroupKey], Option<Progress>> = BTreeMap::new();
-        // The nodes that are as in the plan only after a person has moved a member off them.
+        // The nodes whose room the plan counts on, but that a person first has to move a member
+        // off.
         let mut unsettled = BTreeSet::new();
         let mut targets = BTreeSet::new();
 
@@ -235,7 +241,8 @@ impl PlanWriter<'_, '_> {
                 };
                 Some((group, member))
             });
-            // Of several groups, the one that a failure stops is the reason.
+            // If the member is in several groups, report the move under the one that the most
+            // failures stop.
             let (group, member) = of_member
                 .max_by_key(|(group, _)| stopping_names(group, &self.replay.domains).len())?;
 
@@ -254,7 +261,8 @@ impl PlanWriter<'_, '_> {
         moves.collect()
     }
 
-    /// Whether a member has its room without the moves of other databases.
+    /// Whether the member fits on its target node even if the moves of other databases are not
+    /// made.
     fn fits_today(&self, progress: &Progress, planned: &moves::Move) -> bool {
         let successor = self.replay.successor(progress, &planned.member, planned.new_volumes);
         let target = self.question.view.nodes().find(&planned.to);
@@ -370,8 +378,8 @@ fn remaining(
     }
 }
 
-/// The domains that may stop a working database, and that moving its members can help against,
-/// such as `zone zone-a`.
+/// Returns the domains, such as `zone zone-a`, whose failure may stop this group by taking its own
+/// members. The result is empty if the group is down already.
 fn stopping_names(group: &GroupStanding<'_>, domains: &FailureDomains) -> Vec<Str> {
     Stops::of(group, domains).own().filter(|_| !group.is_down()).map(words::stop).collect()
 }

@@ -1,4 +1,4 @@
-//! Checks a move of a plan against the cluster of a later moment, while it is carried out.
+//! Rechecks a planned move against the current cluster while `plan --apply` carries it out.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,21 +16,22 @@ use crate::safety::{Blocker, Grant, Restriction, database_of};
 use crate::snapshot::PodInfo;
 use crate::steps::{Action, Step};
 
-/// A move that has been chosen, with what its plan has counted on.
+/// A move that is being carried out, with the facts that its plan has assumed.
 #[derive(Debug)]
 pub(crate) struct RunningMove {
     pub shown: Move,
     /// A group in which the member votes.
     pub group: GroupKey,
-    /// What the user has to agree to.
+    /// The risks of the move that the user has to accept.
     pub restrictions: Vec<Restriction>,
-    /// The record that keeps others from moving a member of the same database.
+    /// The Move object for the API server, which keeps others from moving a member of the same
+    /// database.
     pub object: api::Move,
-    /// None if the member goes to a node.
+    /// The change of roles, such as a switchover. None if the member moves to another node instead.
     pub roles: Option<RoleChange>,
     /// Whether all members with a node have answered `--ask`.
     pub is_answered: bool,
-    /// None if the member keeps its volumes.
+    /// The permission to delete the member's claims. None if the member keeps its volumes.
     grant: Option<Grant>,
     /// The uid and the node of each member of the database.
     members: BTreeSet<(Str, Str)>,
@@ -59,8 +60,8 @@ pub(crate) enum Objection {
 }
 
 impl RunningMove {
-    /// None if a person has to take one of the steps. `question` is what the plan was made for.
-    /// `salt` makes the name of the Move unique.
+    /// Prepares a planned move for execution. Returns None if one of its steps is manual.
+    /// `question` is the input of the plan, and `salt` makes the name of the Move object unique.
     pub(crate) fn new(
         shown: &Move,
         planned: &Planned,
@@ -122,7 +123,7 @@ impl RunningMove {
         }
     }
 
-    /// The pod of the move, also if it is pending.
+    /// Returns the pod that is to move, whether it has a node or is pending.
     pub(crate) fn member(&self, question: &PlanQuestion<'_>) -> Option<Arc<PodInfo>> {
         let snapshot = question.view.snapshot();
         let uid = &self.object.spec.pod_uid;
@@ -134,7 +135,8 @@ impl RunningMove {
         question.view.snapshot().pod(&self.object.spec.pod_uid).is_none()
     }
 
-    /// Replays the steps that are left. `stored` are all moves of the cluster.
+    /// Checks that the remaining `steps` are still safe in the current cluster. `stored` are all
+    /// Move objects of the cluster.
     pub(crate) fn check(
         &self,
         steps: &[Step],
@@ -151,7 +153,8 @@ impl RunningMove {
 
         let Move { database, pod, to, pinned, .. } = &self.shown;
         no_rival(&self.object, question, stored)?;
-        // The executor checks the roles.
+        // A change of roles needs no further check here, because the code that executes it checks
+        // the roles.
         if self.roles.is_some() {
             return Ok(());
         }
@@ -187,7 +190,8 @@ impl RunningMove {
     }
 }
 
-/// Fails if the command that has begun the move may still run.
+/// Checks whether an interrupted move may be finished. Fails if an active Move exists for the
+/// database, because the command that began the move may still be running.
 pub(crate) fn may_finish(
     remainder: &Remainder,
     question: &PlanQuestion<'_>,
@@ -197,7 +201,7 @@ pub(crate) fn may_finish(
     no_rival(&stays.object(remainder.group.cluster.clone(), ""), question, stored)
 }
 
-/// Fails if another of the stored moves is at work in the same database.
+/// Fails if another active Move in `stored` is for the same database as `object`.
 fn no_rival(
     object: &api::Move,
     question: &PlanQuestion<'_>,
@@ -215,7 +219,8 @@ fn no_rival(
     }
 }
 
-/// Leaves out those that look active although they are over: nobody may be left to store the end.
+/// Returns the stored Moves other than `object`. A Move that looks active is left out if its member
+/// is already back, because the process that should record its end may have died.
 fn other_moves<'a>(
     object: &api::Move,
     question: &PlanQuestion<'_>,

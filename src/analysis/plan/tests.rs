@@ -93,7 +93,7 @@ fn cluster(names: &[&str], databases: &[(&str, &[&str])]) -> Objects {
     objects
 }
 
-/// `pod from to`
+/// Returns each move of the plan as the text `POD FROM TO`.
 fn moves(plan: &Plan) -> Vec<String> {
     plan.moves.iter().map(|one| format!("{} {} {}", one.pod, one.from, one.to)).collect()
 }
@@ -219,10 +219,11 @@ fn members_leave_a_declared_domain_that_stops_the_database() {
     assert_eq!(plan.before.databases[0].domains, ["feed"]);
 }
 
-/// A random cluster without pending pods. Every other one belongs to Quorate.
+/// Returns a random cluster without pending pods. With an even seed, all pods use Quorate.
 fn settled(seed: u64) -> Objects {
     let mut objects = decode(&random_cluster(seed).to_string(), Format::Json).unwrap();
-    // `tests/it/do_no_harm` has the clusters with members that are down.
+    // Make all nodes ready. Clusters with members that are down are tested in
+    // `tests/it/do_no_harm`.
     for node in &mut objects.nodes {
         node.status.conditions = Default::default();
         node.spec.taints.retain(|taint| {

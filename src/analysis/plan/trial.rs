@@ -15,7 +15,7 @@ pub(super) struct Trial<'a> {
     cluster: &'a mut Snapshot,
     /// The pods as they are declared.
     declared: FxHashMap<PodKey, &'a api::Pod>,
-    /// What takes back the moves so far.
+    /// The records needed to undo the moves made so far, the latest last.
     undo: Vec<Undo>,
     moved_uids: BTreeSet<Str>,
 }
@@ -37,8 +37,8 @@ impl<'a> Trial<'a> {
         self.cluster.view()
     }
 
-    /// Puts the successor of a member on the target. Others see the room of its new volumes as
-    /// taken.
+    /// Applies a move: puts the member's replacement pod on the target node. The storage for its
+    /// new volumes is reserved, so later moves cannot use it.
     pub(super) fn make(&mut self, planned: &Move, schedulers: Schedulers<'_>) -> Option<()> {
         let before = self.cluster.pod(&planned.member.uid).unwrap_or(&planned.member).clone();
         let node = self.cluster.nodes().find(&planned.to)?;
@@ -81,8 +81,9 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Takes the volume from a claim. None if it is not known where a new one would be: then it
-    /// can be everywhere.
+    /// Replaces a claim with a new, unbound one, and returns the old claim and volume for the undo.
+    /// Returns None unless the class has `WaitForFirstConsumer`. The new volume's place is then
+    /// unknown, and the caller treats it as reachable from every node.
     fn release(
         &mut self,
         pod: &PodInfo,

@@ -1,4 +1,4 @@
-//! What the search for moves learns about members from a replay.
+//! Tells the search for moves which members may move, and what their replacement pods look like.
 
 use super::{Progress, Replay};
 use crate::analysis::controllers::for_filters;
@@ -12,7 +12,8 @@ use crate::safety::{Blocker, Restriction, groups_of};
 use crate::snapshot::{PodInfo, View};
 
 impl Replay<'_> {
-    /// For advice that does not know the configuration of Quorate, and assumes the default.
+    /// Returns the schedulers with Quorate's default profile, for advice that does not know how
+    /// Quorate is configured.
     pub(crate) fn schedulers(&self) -> Schedulers<'_> {
         let quorate = self.quorate.get_or_init(|| {
             let registry = registry();
@@ -23,7 +24,8 @@ impl Replay<'_> {
         Schedulers { kube_scheduler: self.framework, quorate }
     }
 
-    /// What a forecast needs. `quorate` replaces the default profile of Quorate.
+    /// Returns the input for a forecast. If `quorate` is set, it replaces Quorate's default
+    /// profile.
     pub(crate) fn scheduling<'s>(
         &'s self,
         topology: &'s TopologyMemo,
@@ -37,7 +39,8 @@ impl Replay<'_> {
         Scheduling { view, domains, topology, controllers, schedulers }
     }
 
-    /// Asks about the cluster of today, because each move ends with all members ready again.
+    /// Checks whether a member may move in the current cluster, and returns the risks to accept.
+    /// Earlier planned moves are ignored, because each ends with all members ready again.
     pub(crate) fn may_move_today(
         &self,
         pod: &PodInfo,
@@ -46,7 +49,8 @@ impl Replay<'_> {
         let start = Progress::default();
         let pod = self.view.snapshot().pod(&pod.uid).map_or(pod, AsRef::as_ref);
 
-        // To wait for the budget of a member without volumes does less harm than a new volume.
+        // Refuse a new volume if a member without volumes could move instead, and only its budget
+        // holds it back. Waiting for that budget does less harm.
         let groups = new_volumes.then(|| groups_of(self.view, &self.domains, pod));
         for group in groups.iter().flatten() {
             let crowded = crowded_members(group, &self.domains);

@@ -25,16 +25,18 @@ use crate::safety::{
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::{Action, Step};
 
-/// Of the nodes that a scheduler likes equally, this many are searched for the worst one.
+/// If a scheduler rates several nodes equally, the replay assumes the worst of them. It compares at
+/// most this many.
 const TIES_TRIED_MAX: usize = 16;
 
-/// The restrictions of members by their uid, and by whether they get new volumes.
+/// A cache of whether a member may move, by its uid and whether it gets new volumes. The value
+/// lists the risks of the move, and is None if the member must not move.
 type Verdicts = BTreeMap<(Str, bool), Option<Vec<Restriction>>>;
 
 /// Checks steps against one cluster.
 pub(crate) struct Replay<'a> {
     pub view: &'a View<'a>,
-    /// Decides where pods go.
+    /// The scheduler plugins that decide where pods go.
     pub framework: &'a Framework,
     pub domains: FailureDomains,
     pub controllers: Controllers<'a>,
@@ -68,7 +70,8 @@ impl<'a> Replay<'a> {
         self.run(&Progress::default(), steps).map(drop)
     }
 
-    /// The same check, after earlier steps. Returns the cluster at the end.
+    /// Like [`Self::check`], but continues from the state after `earlier` steps. Returns the new
+    /// state.
     pub(crate) fn run(&self, earlier: &Progress, steps: &[Step]) -> Result<Progress, Blocker> {
         let mut progress = earlier.clone();
         for step in steps {
@@ -77,8 +80,8 @@ impl<'a> Replay<'a> {
         Ok(progress)
     }
 
-    /// Whether a pod may leave its node, and with `new_volumes` also its data. Returns what a
-    /// person has to agree to.
+    /// Checks whether a pod may leave its node and, with `new_volumes`, also give up its data.
+    /// Returns the risks that a person has to accept.
     pub(crate) fn may_move(
         &self,
         progress: &Progress,
@@ -99,7 +102,8 @@ impl<'a> Replay<'a> {
         }
         let mut forecast = self.forecast_without(progress, pod);
         match forecast.has_its_turn(pod) {
-            // An earlier step has given that pod a node on which it starts.
+            // The StatefulSet waits for a lower ordinal, but an earlier step has already given that
+            // pod a node.
             Err(Obstacle::Behind(awaited)) if progress.has_placed(&awaited) => {}
             turn => turn.map_err(|obstacle| obstacle.blocker(pod))?,
         }
@@ -159,7 +163,8 @@ impl<'a> Replay<'a> {
         Ok(())
     }
 
-    /// `to` comes from a trial placement, in which other databases may have made room.
+    /// Replays the eviction of a pod, or the replacement of its volumes. If a target `to` is given,
+    /// it is not checked for room, because the plan may free it by moving other databases.
     fn relocate(
         &self,
         progress: &mut Progress,
@@ -169,7 +174,7 @@ impl<'a> Replay<'a> {
     ) -> Result<(), Blocker> {
         let declared = self.controllers.declared(key);
         let declared = declared.ok_or_else(|| Blocker::NotRecreated(key.name.clone()))?;
-        // A pod that has ended is on no node.
+        // A pod that has ended no longer occupies its node, so treat it as a new, pending pod.
         let pod = match declared.is_terminal() {
             true => Arc::new(PodInfo::of_object(&declared.created_again())),
             false => Arc::new(PodInfo::of_object(declared)),
@@ -184,7 +189,8 @@ impl<'a> Replay<'a> {
         let (successor, view) = self.successor(progress, &pod, new_volumes).ok_or_else(no_node)?;
         let blocker = |obstacle: Obstacle| obstacle.blocker(&successor);
         let mut forecast = self.forecast_without(progress, &pod);
-        // A pending pod loses nothing, and an earlier patch may have changed its successor.
+        // A refused replacement blocks the step only for a pod that has a node. A pending pod has
+        // nothing to lose, and an earlier patch may have fixed its replacement.
         let is_running = self.node_of(progress, &pod).is_some();
         let created = forecast.create(&pod, &successor);
         created.or_else(|obstacle| if is_running { Err(blocker(obstacle)) } else { Ok(()) })?;
@@ -209,7 +215,8 @@ impl<'a> Replay<'a> {
         Ok(())
     }
 
-    /// A controller replaces the pod without asking any budget, and waits until it is ready.
+    /// Replays the restart of a pod in a rolling update. The controller ignores budgets, and waits
+    /// until the new pod is ready.
     fn restart(
         &self,
         progress: &mut Progress,
@@ -239,7 +246,8 @@ impl<'a> Replay<'a> {
         if is_replaced {
             successor.volumes = Arc::default();
         }
-        // Where another scheduler puts the pod is not known, and a new volume holds it in place.
+        // Assume that the pod stays on its node if it has a new volume there, or if the effect of
+        // the change on its spec is unknown, as with a change of scheduler.
         let stays = is_replaced || patch.is_none();
         let landing = if stays && self.framework.fits(&successor, &view, node) {
             Some(node)
@@ -263,8 +271,9 @@ impl<'a> Replay<'a> {
         Some(for_filters(self.view, &declared))
     }
 
-    /// Where the scheduler puts the successor of a pod. A tie counts as its worst outcome. Advice
-    /// must not cost other pods their place, so there is none if the pod would preempt.
+    /// Returns the node that the scheduler gives the pod's replacement, assuming the worst of
+    /// equally rated nodes. Returns None if it would preempt, because advice must not displace
+    /// other pods.
     fn landing(
         &self,
         progress: &Progress,
@@ -288,7 +297,8 @@ impl<'a> Replay<'a> {
         landing.victims.is_empty().then_some(landing.node)
     }
 
-    /// The cluster after the steps so far, once this pod has left too.
+    /// Returns a forecast of the cluster after the steps so far, with this pod removed from its
+    /// node.
     fn forecast_without(&self, progress: &Progress, pod: &PodInfo) -> Forecast<'_> {
         let start = self.scheduling(&self.topology, None).forecast(&NodeSet::default(), 0);
         let mut forecast = start.after(progress.overlay.clone(), progress.quotas.clone());

@@ -1,4 +1,4 @@
-//! The cluster after some steps.
+//! The state of the cluster after some steps of advice have been replayed.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,7 +13,8 @@ pub(crate) struct Progress {
     /// The pods that have moved, on their new nodes.
     pub(super) overlay: Overlay,
     pub(super) quotas: QuotaChanges,
-    /// The uids of the pods that have left, and for which no step has waited yet.
+    /// The uids of the pods that have moved, and that may not be ready because no step has waited
+    /// for them.
     pub(super) away: BTreeSet<Str>,
     /// The uids of the pods that have new volumes.
     pub(super) replaced: BTreeSet<Str>,
@@ -26,7 +27,7 @@ impl Progress {
         start.with(self.overlay.clone())
     }
 
-    /// The cluster while a pod is on no node.
+    /// Returns the cluster after the steps so far, with this pod removed from its node.
     pub(super) fn view_without<'a>(&self, start: &View<'a>, pod: &PodInfo) -> View<'a> {
         let mut overlay = self.overlay.clone();
         overlay.lift(pod);

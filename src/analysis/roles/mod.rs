@@ -20,7 +20,7 @@ struct Seating<'a> {
     members: Vec<(NodeIndex, Seated)>,
 }
 
-/// The changes after which fewer failures stop the Redis Clusters among these groups.
+/// Returns changes of roles that make the Redis Clusters among these groups survive more failures.
 pub(super) fn for_safety(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -49,8 +49,8 @@ pub(super) fn for_safety(
     changes
 }
 
-/// The fewest switchovers in these groups after which the primaries of the whole cluster are as
-/// even as they can be. The masters of a Redis Cluster stay where they are safe.
+/// Returns the fewest switchovers in these groups that spread the cluster's primaries as evenly as
+/// possible. Redis Clusters are skipped, because their masters are placed for safety.
 pub(super) fn for_spread<'a>(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -92,7 +92,8 @@ pub(super) fn make(changes: &[RoleChange], copy: &mut Snapshot) {
     copy.set_catalogue(Some(catalogue.clone().with_roles(roles)));
 }
 
-/// Each database once, under the first of its groups.
+/// Returns the databases of these groups whose members' roles are known and may be exchanged. A
+/// database with several groups is listed once, under its first group.
 fn databases<'a>(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -114,8 +115,8 @@ fn databases<'a>(
     databases.collect()
 }
 
-/// The failure domains of a host: the number of a level and of the domain in it. Declared domains
-/// come after the levels.
+/// Returns the failure domains of a host, each as the index of its level and its index in that
+/// level. Declared domains count as one more level after the last.
 fn domains_of(node: NodeIndex, domains: &FailureDomains) -> Vec<(usize, usize)> {
     let levels = domains.levels.iter().enumerate();
     let levels = levels.filter_map(|(at, level)| Some((at, level.domain(node)?.index())));

@@ -1,13 +1,13 @@
-//! Chooses a primary for each database, as a flow of least cost: from the databases over their
-//! hosts and zones to a sink. A host or a zone costs the square of its number of primaries, and a
-//! switchover less than any difference between such squares.
+//! Chooses a primary for each database by solving a minimum-cost flow problem. The flow runs from
+//! the databases through hosts and zones to a sink. A host or a zone costs the square of its number
+//! of primaries, which favors an even spread. Switchovers cost so little that they only break ties.
 
 use std::collections::BTreeMap;
 
 use petgraph::algo::bellman_ford;
 use petgraph::graph::{DiGraph, NodeIndex};
 
-/// For each database, the place of its new primary among its options.
+/// Returns for each database the index of its new primary in its entry of `options`.
 ///
 /// `options` has the hosts of the members that may lead, and that of the primary first. `loads`
 /// has the number of primaries on each host, also those of other databases.
@@ -17,8 +17,8 @@ pub(super) fn spread<Zone: Ord>(
     zones: &[Zone],
 ) -> Vec<usize> {
     options.iter().for_each(|hosts| loads[hosts[0]] = loads[hosts[0]].saturating_sub(1));
-    // The nodes are the databases, the hosts, the zones and the sink. A zone has the number of its
-    // last host.
+    // The graph's nodes are numbered in this order: databases, hosts, zones, the sink. A zone is
+    // numbered by its last host.
     let last_hosts: BTreeMap<&Zone, usize> = zones.iter().zip(0..).collect();
     let host_node = |host: usize| options.len() + host;
     let zone_node = |host: usize| host_node(zones.len()) + last_hosts[&zones[host]];
@@ -26,7 +26,8 @@ pub(super) fn spread<Zone: Ord>(
     let weight = options.len() as f64 + 1.0;
     let one_more = |load: u32| weight * f64::from(2 * load + 1);
 
-    // Each database joins by the cheapest path, on which earlier ones may make way.
+    // Add one database at a time along the cheapest path, which may move the primaries of earlier
+    // ones.
     let mut chosen: Vec<usize> = Vec::new();
     for new in 0..options.len() {
         let mut edges: Vec<(usize, usize, f64)> = Vec::new();
@@ -59,7 +60,8 @@ pub(super) fn spread<Zone: Ord>(
     chosen
 }
 
-/// Its edges, in any order. A flow of least cost leaves no cycle of negative cost.
+/// Returns the edges of the cheapest path from `from` to `to`, in any order. Bellman-Ford works
+/// here because a minimum-cost flow leaves no cycle of negative cost.
 fn cheapest_path(edges: Vec<(usize, usize, f64)>, from: usize, to: usize) -> Vec<(usize, usize)> {
     let graph: DiGraph<(), f64, usize> = DiGraph::from_edges(edges);
     let Ok(paths) = bellman_ford(&graph, NodeIndex::new(from)) else { return Vec::new() };

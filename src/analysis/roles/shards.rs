@@ -1,15 +1,17 @@
-//! Searches for better masters and pairs in a Redis Cluster. The search has a small model of its
-//! own, and the plan then judges the result as it judges any cluster.
+//! Searches for safer roles in a Redis Cluster: which members are masters, and which replica
+//! follows which master. The search uses a simplified model, and the plan then checks its result
+//! with the same rules as for any database.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// The search for a chain of switchovers looks at so many layouts.
+/// The most assignments of roles that one search looks at.
 const LAYOUTS_MAX: usize = 2_000;
 
 type Domain = (usize, usize);
-/// Two members by their places in the layout. The first is a replica.
+/// The indexes of two members that exchange their roles. The first is a replica.
 type Exchange = (usize, usize);
-/// Less is better: the domains that stop the cluster, and the members that they have too many.
+/// The cost of a layout, where less is better: the number of domains whose failure stops the
+/// cluster, and then the number of masters that domains have too many.
 type Cost = (usize, usize);
 
 /// A master, or a replica that can take over.
@@ -34,13 +36,16 @@ impl Layout {
         Self { domains: places.into_iter().map(|place| place.domains).collect(), roles }
     }
 
-    /// First the swaps, which alone can part a master from its replicas, and then the switchovers.
-    /// The last one leaves fewer domains that stop the cluster than there were before it.
+    /// Returns the exchanges of roles that make the cluster safer. Swaps of two replicas come
+    /// first, because only they can separate a master from its replicas. Switchovers follow. The
+    /// list ends with the last exchange that lowers the number of domains whose failure stops the
+    /// cluster.
     pub fn exchanges(mut self) -> Vec<Exchange> {
         let mut stops = self.cost(&self.roles).0;
         let mut exchanges = Vec::new();
         let mut useful = 0;
-        // Each round lowers one of two costs, and a switchover leaves that of the pairs as it is.
+        // The loop ends: a swap lowers the number of shards that are in one domain, and a
+        // switchover lowers the cost without changing that number.
         while let Some(found) = self.best_swap().or_else(|| self.shortest_switchovers()) {
             found.iter().for_each(|(one, other)| self.roles.swap(*one, *other));
             exchanges.extend(found);
@@ -57,7 +62,7 @@ impl Layout {
         let before = self.whole_shards(&self.roles);
         let shard = |member: usize| self.roles[member].0;
         let replicas = || (0..self.roles.len()).filter(|member| !self.roles[*member].1);
-        // A domain with all members has each shard, whatever the pairs.
+        // Ignore a domain that contains all members, because no swap can get a shard out of it.
         let is_shared = |domain: &Domain| self.domains.iter().all(|own| own.contains(domain));
         let crowded = replicas()
             .filter(|one| before.iter().any(|it| it.1 == shard(*one) && !is_shared(&it.0)));
@@ -69,7 +74,8 @@ impl Layout {
         tried.min().filter(|(after, _)| *after < before.len()).map(|(_, swap)| vec![swap])
     }
 
-    /// One switchover may only help after another has made way for it.
+    /// Returns the shortest sequence of switchovers that lowers the cost. It searches sequences,
+    /// because one switchover may help only after another.
     fn shortest_switchovers(&self) -> Option<Vec<Exchange>> {
         let before = self.cost(&self.roles);
         let mut seen = BTreeSet::from([self.roles.clone()]);
@@ -102,8 +108,8 @@ impl Layout {
         (BTreeSet::from_iter(of_shards.chain(counts.into_keys())).len(), surplus)
     }
 
-    /// Each domain that has all members of a shard, with that shard. No swap gives a shard without
-    /// a replica one, so these are left out.
+    /// Returns each domain that contains all members of a shard, with that shard. Shards without a
+    /// replica are left out, because no swap can help them.
     fn whole_shards(&self, roles: &Roles) -> Vec<(Domain, usize)> {
         let mut shards: BTreeMap<usize, Vec<&Vec<Domain>>> = BTreeMap::new();
         for ((shard, _), domains) in roles.iter().zip(&self.domains) {

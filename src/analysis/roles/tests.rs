@@ -6,8 +6,9 @@ use rand::{RngExt, SeedableRng};
 use super::primaries::spread;
 use super::shards::{Layout, Place};
 
-/// `shards` has the zones of each shard, that of its master first. Returns them after the changes,
-/// and the numbers of switchovers and swaps.
+/// Runs the search on `shards`, such as `"ab bc"`: one word for each shard, with a zone letter for
+/// each member and the master first. Returns the shards after the changes, and the numbers of
+/// switchovers and swaps.
 fn repaired(shards: &str) -> (Vec<String>, usize, usize) {
     let members = shards.split(' ').enumerate().flat_map(|(shard, zones)| {
         zones.chars().enumerate().map(move |(at, zone)| (zone, (shard, at == 0)))

@@ -8,13 +8,15 @@ use crate::plugins::FatalPlaces;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 use crate::waiting::Question;
 
-/// With whose node fewer failures stop the database.
+/// Whose choice of node leaves fewer failures that stop the database: Quorate's or the other
+/// scheduler's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Safer {
     Quorate,
     Other,
     Neither,
-    /// No safe node had room. The shadow does not try what Quorate would: to preempt or to wait.
+    /// No safe node had room. Quorate would preempt or wait for one, which shadow mode does not
+    /// simulate.
     Untried,
 }
 
@@ -24,12 +26,14 @@ pub(super) struct Choice<'a> {
     pub pod: &'a PodInfo,
     /// The node that the other scheduler has chosen.
     pub actual: NodeIndex,
-    /// The claims that have got their volumes where they are only because of that choice.
+    /// The pod's claims whose volumes were created for `actual`, and would have followed another
+    /// choice.
     pub new_claims: &'a [PodKey],
 }
 
 impl Choice<'_> {
-    /// None if the pod fits on no node of the view.
+    /// Returns the node that Quorate would choose, and whose choice is safer. Returns None if the
+    /// pod fits on no node.
     pub(super) fn decide(&self, view: &View<'_>) -> Option<(NodeIndex, Safer)> {
         let Self { framework, pod, actual, .. } = *self;
         let unbound = view.with(Overlay::default()).with_unbound(self.new_claims);
@@ -48,7 +52,8 @@ impl Choice<'_> {
             _ => (ours, Safer::Neither),
         });
 
-        // The pod may have taken the last storage of its node, which Quorate could have had too.
+        // The pod's own new volume may have used up the storage of its node, so that the node now
+        // seems full. Quorate could have chosen that node too.
         let took_last_storage =
             || !framework.fits(pod, &unbound, actual) && framework.fits(pod, view, actual);
         match compared {
@@ -61,8 +66,8 @@ impl Choice<'_> {
         }
     }
 
-    /// Whether one failure would stop the database with the pod on `node`, and the real scheduler
-    /// would first try to get a place where none does.
+    /// Whether `node` is unsafe for the pod's database, and Quorate would first preempt or wait to
+    /// get a safe node instead.
     fn holds_out(&self, view: &View<'_>, node: NodeIndex) -> bool {
         let Self { framework, domains, pod, .. } = *self;
         let places = FatalPlaces::of(pod, view, domains);

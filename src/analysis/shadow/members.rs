@@ -10,35 +10,41 @@ use crate::placement::{FailureDomains, GroupStanding, Rating, State, Stops};
 use crate::plugins::has_volume;
 use crate::snapshot::{Overlay, View};
 
-/// Further members count on their real nodes for both schedulers.
+/// The most members for which Quorate's choice is remembered. Further members count as being on
+/// their real nodes for both schedulers.
 const MEMBERS_MAX: usize = 1000;
 
 /// Quorate's node for each member. Each choice assumes the earlier ones.
 #[derive(Debug, Default)]
 pub(super) struct Members {
     nodes: BTreeMap<PodKey, Str>,
-    /// Those for which Quorate would first have preempted or waited, so that their node is open.
+    /// The members for which Quorate would first have preempted or waited, so that their node is
+    /// not known.
     untried: BTreeSet<PodKey>,
 }
 
-/// How many databases the failure of one domain would stop.
+/// How many databases the failure of one domain would stop, as they are placed and as Quorate would
+/// have placed them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Risk {
-    /// The complete databases that can lose a member, and of which the shadow has seen one being
-    /// bound.
+    /// The number of databases that are compared: those that have all their members, can lose one,
+    /// and had a member bound while shadow mode was watching.
     pub databases: usize,
     pub as_placed: usize,
     pub with_quorate: usize,
-    /// Those that are left out of `with_quorate`, because no safe node had room for a member.
+    /// The number of databases left out of `with_quorate`, because no safe node had room for a
+    /// member.
     pub untried: usize,
-    /// Those about which something is not known, so that they may be missing from both.
+    /// The number of databases about which a fact is missing. They may be at risk without being
+    /// counted in `as_placed` or `with_quorate`.
     pub unknown: usize,
 }
 
 impl Members {
     pub(super) fn place(&mut self, choice: &Choice<'_>, view: &View<'_>, cache: &Cache) {
         let key = &choice.pod.key;
-        // The member would have returned to the volume of Quorate's first choice.
+        // Keep Quorate's earlier choice for a restarted member, because its volume would have tied
+        // it there.
         if choice.new_claims.is_empty()
             && has_volume(choice.pod, view)
             && self.nodes.contains_key(key)
@@ -77,7 +83,8 @@ impl Members {
         };
         let as_placed = Verdict::of_groups(&standings(&real, State::Placement), domains);
 
-        // No wait helps a database that no placement makes safe, as in a cluster with two zones.
+        // A database counts as untried only if a wait could have made it safe. That is not so if no
+        // placement is safe, as in a cluster with two zones.
         let is_open = |group: &GroupStanding<'_>| {
             let is_untried = |part: &GroupStanding<'_>| {
                 part.pods.voters().any(|member| self.untried.contains(&member.pod.key))
@@ -98,7 +105,8 @@ impl Members {
         }
     }
 
-    /// Moves the members that the view has to the nodes that Quorate has chosen.
+    /// Returns an overlay that moves the members in `view` to the nodes that Quorate has chosen for
+    /// them.
     fn moved(&self, view: &View<'_>, cache: &Cache) -> Overlay {
         let snapshot = &cache.snapshot;
         let absent: BTreeSet<&Str> = view.changes().map(|(pod, ..)| &pod.uid).collect();

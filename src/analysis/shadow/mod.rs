@@ -1,6 +1,7 @@
 //! Shadow mode: once another scheduler has bound a pod, asks where Quorate would have put it.
 //!
-//! Nothing is reserved and nothing is sent, so no limit of the daemon can show as a refusal.
+//! Shadow mode reserves nothing and writes nothing, so the limits of a running Quorate never show
+//! up as refusals.
 
 mod choice;
 mod members;
@@ -23,25 +24,25 @@ use crate::snapshot::{Overlay, PodInfo};
 
 /// The most pods that wait for their comparison. Further ones count as undecided.
 const QUEUED_MAX: usize = 4096;
-/// The most comparisons between two looks at new events.
+/// The most comparisons in one call of `advance`, so that new events are not held up.
 const PER_TURN_MAX: usize = 32;
-/// A refusal counts only if it repeats after this time. The watches of nodes and volumes can lag
-/// behind that of pods.
+/// A pod counts as refused only if it still fits nowhere after this time, because the watches of
+/// nodes and volumes can lag behind that of pods.
 const SECOND_TRY_AFTER: Duration = Duration::from_secs(3);
 
 #[derive(Debug)]
 pub(crate) struct Shadow {
-    /// The schedulers that are shadowed.
+    /// The names of the schedulers whose decisions are compared with Quorate's.
     names: Vec<Str>,
-    /// Whether any pod has named one of them. If not, the names are probably misspelled.
+    /// Whether any pod has named a scheduler in `names`. If not, the names are probably misspelled.
     pub(crate) has_seen_pod: bool,
     domains: TopologyMemo,
-    /// The uids of their pending pods.
+    /// The uids of the pending pods of the shadowed schedulers.
     pending: BTreeSet<Str>,
-    /// The claims that had no volume when the shadow started, or did not exist. Each stays until
-    /// its first pod has been compared.
+    /// The claims that were unbound or did not exist when shadow mode started. A claim is removed
+    /// once the first pod that uses it has been compared.
     new_claims: BTreeSet<PodKey>,
-    /// In the order of their bindings.
+    /// The bound pods that wait for their comparison, in the order in which they were bound.
     queue: VecDeque<BoundPod>,
     /// The pods that fitted nowhere at the first try, with the time of the second.
     refused: VecDeque<(Instant, BoundPod)>,
@@ -51,7 +52,7 @@ pub(crate) struct Shadow {
 
 #[derive(Debug)]
 struct BoundPod {
-    /// As it was while it was pending.
+    /// The pod as it was before it was bound.
     pod: PodInfo,
     node: Str,
 }
@@ -62,13 +63,14 @@ pub(crate) struct Comparison {
     pub pod: PodKey,
     pub node: Str,
     pub outcome: Outcome,
-    /// None unless the pod is a member that Quorate could place.
+    /// Whose node is safer for the database. None unless the pod is a member that Quorate could
+    /// place.
     pub safer: Option<Safer>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// No node has a higher score.
+    /// Quorate could have chosen the same node: no other node has a higher score.
     Agreed,
     Differed(Str),
     Refused,
@@ -91,8 +93,9 @@ impl Shadow {
         }
     }
 
-    /// `known` is the cluster before the change, once all kinds are listed. A list that replaces a
-    /// broken watch can show a new pod or claim as bound already.
+    /// Records a change of a pod or a claim. `known` is the cluster before the change, or None
+    /// until all kinds are listed. It is needed to recognize new pods and claims that are already
+    /// bound when they are first seen, as after a broken watch.
     pub(crate) fn observe(&mut self, change: &ObjectChange, known: Option<&Cache>) {
         match change {
             ObjectChange::Pod(Change::Upsert(pod)) => self.observe_pod(pod, known),
@@ -139,13 +142,14 @@ impl Shadow {
         self.pending.len()
     }
 
-    /// What one failure would stop among the databases whose members were compared.
+    /// Counts the databases that one failure would stop, among those whose members were compared.
     pub(crate) fn risk(&self, scheduler: &Scheduler) -> Risk {
         let cache = scheduler.cache();
         self.members.risk(cache, &self.domains.domains(&cache.snapshot.view()))
     }
 
-    /// The name under which a `schedulerName` is shadowed. kube-scheduler has several.
+    /// Returns the entry of `names` that covers this `schedulerName`. The names of kube-scheduler,
+    /// such as the one on GKE, all count as the same.
     fn profile_for(&self, scheduler_name: &str) -> Option<&Str> {
         let is_alias = |name: &&Str| {
             api::is_default_scheduler(name) && api::is_default_scheduler(scheduler_name)
@@ -167,7 +171,8 @@ impl Shadow {
             return;
         }
 
-        // A pod that names its node itself has no condition at first.
+        // Also compare a pod that was never seen pending. The `PodScheduled` condition sets it
+        // apart from a pod that was created with a `nodeName`, which lacks that condition at first.
         let was_missed = known.is_some_and(|cache| cache.pod(uid).is_none())
             && pod.condition("PodScheduled").is_some()
             && self.queue.iter().all(|queued| queued.pod.uid != *uid);
@@ -182,7 +187,8 @@ impl Shadow {
         }
     }
 
-    /// Decides in the cluster without the pod, and without those that were bound after it.
+    /// Compares the pod's node with Quorate's choice. The choice is made in the cluster without
+    /// this pod, and without the pods that were bound after it.
     fn compare(&mut self, bound: &BoundPod, scheduler: &Scheduler) -> Comparison {
         let BoundPod { pod, node } = bound;
         let cache = scheduler.cache();

@@ -69,7 +69,7 @@ impl Cluster {
         self.bind(member(ordinal).claim(&name), node);
     }
 
-    /// The comparisons that end within so many seconds.
+    /// Advances the clock by `seconds`, and returns the comparisons that have finished by then.
     fn compared(&mut self, seconds: u64) -> Vec<Comparison> {
         self.now = self.now.plus(Duration::from_secs(seconds));
         let mut effects = Vec::new();

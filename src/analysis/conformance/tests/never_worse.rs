@@ -1,4 +1,4 @@
-//! Where the profile `parity` leaves a node to a pod, the profile `database` leaves one, too.
+//! Tests that the profile `database` finds a node for a pod whenever the profile `parity` does.
 
 use std::fs;
 use std::path::Path;
@@ -32,10 +32,11 @@ impl Profiles {
         Self { parity: framework(Base::Parity), database: framework(Base::Database) }
     }
 
-    /// Where `database` would let the pod go. `parity` counts the nodes that it leaves.
+    /// Asserts that both profiles find a node for the pod, or neither does. Returns a node that
+    /// `database` allows, and adds the number of nodes that the other profile allows to `parity`.
     fn check(&self, pod: &PodInfo, snapshot: &Snapshot, parity: &mut usize) -> Option<String> {
         let view = snapshot.view();
-        // A pod that cannot be decided has no node with either.
+        // An error in the filters counts as no feasible node, for both profiles.
         let feasible = |framework: &Framework| {
             framework.filter(pod, &view).map(|filtered| filtered.feasible).unwrap_or_default()
         };

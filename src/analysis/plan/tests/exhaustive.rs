@@ -10,10 +10,10 @@ use crate::placement::Stops;
 use crate::safety::piles_up;
 use crate::snapshot::{NodeIndex, Overlay};
 
-/// Larger problems take too long.
+/// The search ends after this many placements, because more would take too long.
 const PLACEMENTS_MAX: usize = 300;
 
-/// Which members are on other nodes than today.
+/// The members that have moved, by uid, each with its new node and whether it gets new volumes.
 type Placement = BTreeMap<Str, (NodeIndex, bool)>;
 
 struct Everything<'a> {
@@ -40,7 +40,8 @@ impl Everything<'_> {
         answer
     }
 
-    /// A placement that piles members up is no solution.
+    /// Counts the single failures that stop a database in the trial cluster. Returns `usize::MAX`
+    /// if the moves have piled up members in a domain, so that this placement never wins.
     fn stops(&self) -> usize {
         let today = ClusterStanding::of(self.replay.view, &self.domains).groups;
         let groups = ClusterStanding::of(&self.trial.view(), &self.domains).groups;
@@ -83,8 +84,8 @@ impl Everything<'_> {
     }
 }
 
-/// The fewest failures that stop a database after no move, after one move, and so on. Ends where
-/// there are too many placements.
+/// Returns, for 0, 1, 2, … moves, the lowest possible number of failures that stop a database. The
+/// list ends early if there are too many placements to try.
 fn best(objects: &Objects, moves_max: usize) -> Vec<usize> {
     let mut copy = snapshot(objects);
     let domains = FailureDomains::of(&copy.view(), &Topology::default());

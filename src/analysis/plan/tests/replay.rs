@@ -18,7 +18,7 @@ fn running(objects: &Objects) -> BTreeSet<String> {
     up.map(|group| group.key.to_string()).collect()
 }
 
-/// The node that the pod gets.
+/// Runs the real scheduler in a simulated cluster, and returns the node that this pod gets.
 fn scheduled(objects: &Objects, key: &PodKey) -> Str {
     let scheduler = Scheduler::new(&configuration(), &registry(), 0).unwrap();
     let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), 0);
