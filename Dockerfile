@@ -1,5 +1,5 @@
 # A static binary on an image without a shell.
-FROM rust:1.95-alpine AS build
+FROM docker.io/library/rust:1.95-alpine AS build
 RUN apk add --no-cache musl-dev
 WORKDIR /source
 COPY . .

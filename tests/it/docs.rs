@@ -182,7 +182,7 @@ fn all_files_name_the_same_rust_release() {
     for (file, expected) in [
         ("README.md", release.to_owned()),
         ("rust-toolchain.toml", format!("channel = \"{release}.")),
-        ("Dockerfile", format!("FROM rust:{release}-")),
+        ("Dockerfile", format!("FROM docker.io/library/rust:{release}-")),
     ] {
         assert!(read(file).contains(&expected), "{file}: expected {expected}");
     }
