@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::{fields, json, path, read};
 
 /// The releases that have a dump, a Move, presets and a timeline.
-const RELEASES: [&str; 5] = ["e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412"];
+const RELEASES: [&str; 6] = ["e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412", "c62d7c62"];
 
 /// Unpacks an archive of a release into a folder of its own.
 fn unpacked(release: &str, archive: &str, folder: &str) -> PathBuf {
@@ -104,6 +104,26 @@ fn a_configuration_keeps_its_extender_and_the_recorded_answers_replay() {
 }
 
 #[test]
+fn restored_pods_lose_no_field_and_are_one_database() {
+    let file = "tests/compatibility/c62d7c62/restored.json";
+    let old: Value = serde_json::from_str(&read("c62d7c62", "restored.json")).unwrap();
+    let again = json(&format!("dump --snapshot {file}"));
+    assert!(is_within(&old["items"], &again["items"]), "{again}");
+
+    let group = &json(&format!("--snapshot {file} -o json"))["groups"][0];
+    assert!(group["placed"] == 3 && group["canLose"] == 1, "{group}");
+}
+
+#[test]
+fn an_accept_file_keeps_its_whole_reasons() {
+    let folder = "tests/compatibility/c62d7c62";
+    let report =
+        json(&format!("--snapshot {folder}/dump.json --accept {folder}/accept.txt -o json"));
+    let reasons = [0, 1].map(|index| &report["accepted"][index]["reason"]);
+    assert_eq!(reasons, ["plan: move in March", "see ticket #123"]);
+}
+
+#[test]
 fn stored_answers_decide_the_verdict() {
     let file = "tests/compatibility/9183ded6/answers.json";
     let report = json(&format!("--snapshot {file} --if-lost zone=c -o json"));
@@ -133,7 +153,7 @@ fn a_dump_gets_the_same_verdict() {
 
 #[test]
 fn preset_files_are_read_and_find_their_databases() {
-    for (release, expected) in RELEASES.into_iter().zip([7, 8, 8, 8, 8]) {
+    for (release, expected) in RELEASES.into_iter().zip([7, 8, 8, 8, 8, 8]) {
         let file = format!("tests/compatibility/{release}/dump.json");
         let folder = unpacked(release, "inputs.tar.gz", "presets").join("config/presets");
         let mut count = 0;

@@ -123,6 +123,12 @@ fn the_chart_with_holds_for_volumes_upgrades_and_keeps_its_moves() {
     check_chart_with_repair("d8f43412");
 }
 
+#[test]
+#[ignore = "needs the control plane"]
+fn the_chart_with_alerts_by_database_upgrades_and_keeps_its_moves() {
+    check_chart_with_repair("c62d7c62");
+}
+
 fn check_chart_with_repair(release: &str) {
     let plane = install(
         release,

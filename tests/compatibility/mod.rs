@@ -16,6 +16,9 @@
 //! The daemon of d8f43412 recorded `extenders.jsonl` on a real API server, with `extenders.yaml`
 //! and a stand-in extender. `volume.json` has the objects of that server after the daemon has
 //! ordered a volume, with its hold.
+//! `restored.json` is the dump by c62d7c62 of a real API server, after its daemon has placed pods
+//! without owners, as after a restore. `failover.json` is its dump of a database without a working
+//! primary.
 //! `.ci/api` writes and checks `plugin-api.txt`.
 
 mod files;
@@ -30,8 +33,8 @@ use serde_json::Value;
 
 use crate::command::{quorate, tested_presets};
 
-const RELEASES: [&str; 7] =
-    ["1a58461", "81d88c8", "e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412"];
+const RELEASES: [&str; 8] =
+    ["1a58461", "81d88c8", "e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412", "c62d7c62"];
 
 fn path(release: &str, file: &str) -> String {
     format!("{}/tests/compatibility/{release}/{file}", env!("CARGO_MANIFEST_DIR"))
@@ -132,7 +135,8 @@ fn all_metrics_exist() {
 
 #[test]
 fn recordings_replay_to_the_same_calls() {
-    for release in ["1a58461", "81d88c8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412"] {
+    for release in ["1a58461", "81d88c8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412", "c62d7c62"]
+    {
         let report =
             json(&format!("replay tests/compatibility/{release}/recording.jsonl --output json"));
         assert!(report["effects"] == 2 && report["divergence"].is_null(), "{release}: {report}");
