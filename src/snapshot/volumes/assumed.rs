@@ -1,4 +1,4 @@
-//! What has been decided for claims and is not shown by the API server yet.
+//! The scheduler's decisions about claims that the API server does not show yet.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -8,35 +8,38 @@ use rustc_hash::FxHashMap;
 use super::ClaimDecision;
 use crate::model::{Instant, PodKey, Str};
 
-/// The decisions of pods that are on their way, and the room that they take.
+/// The decisions about the claims of pods that are being bound, and the storage that they reserve.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Assumed {
     pub decisions: BTreeMap<Str, Vec<ClaimDecision>>,
-    /// The pods that have decided on a claim. Several may share one.
+    /// For each claim, the pods that have a decision about it. Several pods can share a claim.
     by_claim: FxHashMap<PodKey, BTreeSet<Str>>,
-    /// The pods that have decided to take a volume.
+    /// For each volume, the pods that have a decision to bind a claim to it.
     by_volume: FxHashMap<Str, BTreeSet<Str>>,
-    /// What is taken of each capacity object.
+    /// For each CSIStorageCapacity, the new volumes that are subtracted from its reported capacity.
     ledger: FxHashMap<PodKey, Vec<AssumedCapacity>>,
-    /// The versions of capacity objects that a new volume has not lowered, as in a thin pool. Until
-    /// such an object changes, further volumes count against it only until they are made.
+    /// The resource versions of CSIStorageCapacity objects that did not change after a volume was
+    /// created, as with a thin pool. While an object keeps this version, further volumes are
+    /// subtracted from it only until they are created.
     unmoved: FxHashMap<PodKey, Str>,
 }
 
-/// Room that a volume takes which is not made yet, or not yet seen to be made.
+/// Storage that is reserved for a new volume which the driver's reported capacity does not include
+/// yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct AssumedCapacity {
     pod: Str,
     claim: PodKey,
     size: i64,
-    /// The version of the capacity object that did not know of the volume.
+    /// The resource version that the CSIStorageCapacity had when the volume was decided.
     resource_version: Str,
-    /// Until when it counts at most. Unknown until the volume is made.
+    /// When the reservation expires. None until the volume is created.
     until: Option<Instant>,
 }
 
 impl Assumed {
-    /// `versions` are those of the capacity objects now.
+    /// Records the decisions for a pod, and replaces its earlier ones. `version` returns the
+    /// current resource version of a CSIStorageCapacity.
     pub(super) fn insert(
         &mut self,
         pod: &Str,
@@ -65,8 +68,8 @@ impl Assumed {
         self.decisions.insert(pod.clone(), decisions.to_vec());
     }
 
-    /// The pod goes nowhere: as if nothing had been decided. One that was on its node leaves its
-    /// volumes behind.
+    /// Undoes the decisions for a pod that will not be bound, and frees the storage that they
+    /// reserved. If the pod was bound already, its volumes exist and their storage stays reserved.
     pub(super) fn remove(&mut self, pod: &str) {
         if self.decisions.contains_key(pod) {
             self.settle(pod);
@@ -74,8 +77,8 @@ impl Assumed {
         }
     }
 
-    /// The API server shows what was decided. What it takes of the room counts on until a newer
-    /// capacity object knows of it.
+    /// Drops the decisions for a pod once the API server shows their result. The storage of new
+    /// volumes stays reserved until a newer CSIStorageCapacity includes them.
     pub(super) fn settle(&mut self, pod: &str) {
         for decision in self.decisions.remove(pod).unwrap_or_default() {
             take_out(&mut self.by_claim, decision.claim(), pod);
@@ -89,7 +92,7 @@ impl Assumed {
         self.decisions.get(pod).map_or(&[], Vec::as_slice)
     }
 
-    /// The decisions on a claim, with the pods that made them.
+    /// Returns the decisions about a claim, each with the uid of its pod.
     pub(super) fn of_claim<'a>(
         &'a self,
         claim: &'a PodKey,
@@ -101,7 +104,7 @@ impl Assumed {
         })
     }
 
-    /// The claims that get a volume, with the pods that decided it.
+    /// Returns the claims that are to be bound to this volume, each with the uid of its pod.
     pub(super) fn of_volume<'a>(
         &'a self,
         volume: &'a str,
@@ -117,9 +120,9 @@ impl Assumed {
         })
     }
 
-    /// How much room of a capacity object is taken, in bytes: by volumes of which this version of
-    /// it does not know, and by those of pods under way that have `no_volume` yet. A claim that
-    /// several pods share is made once.
+    /// Returns the bytes to subtract from a CSIStorageCapacity. They are for the volumes that were
+    /// decided at this resource version, and for the claims of pods being bound that have no volume
+    /// yet. Only pods that pass `counts` are included, and a shared claim is included once.
     pub(super) fn taken(
         &self,
         capacity: &PodKey,
@@ -138,7 +141,8 @@ impl Assumed {
         sizes.fold(0, i64::saturating_add)
     }
 
-    /// A capacity object has changed: forgets what it knows of by now.
+    /// Handles an update of a CSIStorageCapacity: drops the reservations for volumes that exist by
+    /// now, because the new report includes them.
     pub(super) fn on_capacity(&mut self, capacity: &PodKey, has_volume: impl Fn(&PodKey) -> bool) {
         self.unmoved.remove(capacity);
         let decisions = &self.decisions;
@@ -150,18 +154,18 @@ impl Assumed {
         }
     }
 
-    /// The capacity objects beside which anything counts.
+    /// Returns the CSIStorageCapacity objects against which storage is reserved.
     pub(super) fn estimated(&self) -> impl Iterator<Item = &PodKey> {
         self.ledger.keys()
     }
 
-    /// Whether anything counts beside what a capacity object says.
+    /// Whether any storage is reserved against this CSIStorageCapacity.
     pub(super) fn is_estimated(&self, capacity: &PodKey) -> bool {
         self.ledger.contains_key(capacity)
     }
 
-    /// Forgets volumes that were made and have counted for so long. Returns whether there were any,
-    /// and when to look again.
+    /// Drops the reservations for volumes that have existed for `time`. Returns whether any was
+    /// dropped, and when to call again.
     pub(super) fn expire(
         &mut self,
         now: Instant,
@@ -174,7 +178,8 @@ impl Assumed {
         let unmoved = &mut self.unmoved;
         self.ledger.retain(|capacity, entries| {
             entries.retain_mut(|entry| {
-                // The pod may be on its way for long after that.
+                // The timer starts when the volume exists, because binding the pod can take much
+                // longer.
                 if decisions.contains_key(&entry.pod) && !has_volume(&entry.claim) {
                     return true;
                 }

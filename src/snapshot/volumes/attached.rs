@@ -1,4 +1,4 @@
-//! Which volumes of which drivers each node has, counted with every change.
+//! Counts the volumes of each CSI driver on each node. The counts are updated with every change.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,13 +11,13 @@ use crate::model::{PodKey, Str};
 use crate::snapshot::in_tree::{InTree, InTreePlugin};
 use crate::snapshot::pod_volumes::PodVolume;
 
-/// A volume as a driver counts it.
+/// Identifies a volume by its CSI driver and handle, for counting against attach limits.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct VolumeId {
     pub driver: Str,
     pub handle: Str,
-    /// Counts only where drivers have taken over kinds of volumes, which is wherever a driver has
-    /// told Kubernetes of itself.
+    /// Whether this is an in-tree volume. Such a volume is counted only on nodes with CSI
+    /// migration, which are the nodes that have a CSINode.
     pub in_tree: bool,
 }
 
@@ -25,10 +25,10 @@ pub struct VolumeId {
 #[derive(Debug, Default)]
 pub(super) struct Attached {
     nodes: FxHashMap<Str, NodeAttached>,
-    /// For each claim that pods on nodes use: by how many pods of each node.
+    /// For each claim that placed pods use, how many pods on each node use it.
     users: FxHashMap<PodKey, Users>,
     attachments: FxHashMap<Str, Attachment>,
-    /// The attachments of a volume.
+    /// The names of the VolumeAttachments of each volume.
     of_volume: FxHashMap<Str, BTreeSet<Str>>,
     pub(super) headroom: Headroom,
 }
@@ -37,7 +37,7 @@ pub(super) struct Attached {
 #[derive(Debug, Default)]
 pub struct NodeAttached(FxHashMap<Str, FxHashMap<Str, Holders>>);
 
-/// Who says that a volume is on a node.
+/// How many pods and VolumeAttachments keep a volume on a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Holders {
     pods: u32,
@@ -46,17 +46,18 @@ struct Holders {
 
 #[derive(Debug, Default)]
 struct Users {
-    /// The volume that the claim counts as, if any.
+    /// The CSI volume behind the claim, if it is counted against a driver's limit.
     volume: Option<VolumeId>,
     nodes: FxHashMap<Str, u32>,
-    /// How many of the pods name the claim themselves; the others have it for themselves alone.
+    /// How many of the pods refer to the claim by name. The others use it as an ephemeral volume.
     named: u32,
 }
 
 #[derive(Debug)]
 struct Attachment {
     info: AttachmentInfo,
-    /// How the driver calls the volume; unknown as long as the volume is.
+    /// The CSI handle of the volume. None while the PersistentVolume is unknown, or if it is not a
+    /// CSI volume.
     handle: Option<Str>,
 }
 
@@ -79,9 +80,9 @@ impl VolumeId {
         Some(Self { driver: in_tree.plugin.driver().into(), handle, in_tree: true })
     }
 
-    /// The volume that a provisioner will make for a claim.
+    /// Returns a made-up id for the volume that a provisioner will create for a claim.
     pub(super) fn of_unbound(claim: &ClaimInfo, provisioner: &Str) -> Option<Self> {
-        // No driver's handle can look like this one: it is no text that an API object may hold.
+        // The NUL character keeps this made-up handle different from every real one.
         let handle = format!("\0{}", claim.key).into();
         let taken_over =
             InTreePlugin::ALL.into_iter().find(|plugin| plugin.name() == &**provisioner);
@@ -89,7 +90,8 @@ impl VolumeId {
             (Some(plugin), _) => {
                 Some(Self { driver: plugin.driver().into(), handle, in_tree: true })
             }
-            // Kinds that drivers have taken over and that are not counted.
+            // Volumes without a provisioner, and those of these two migrated plugins, are not
+            // counted.
             (None, "" | "kubernetes.io/azure-file" | "kubernetes.io/vsphere-volume") => None,
             (None, _) => Some(Self { driver: provisioner.clone(), handle, in_tree: false }),
         }
@@ -110,12 +112,13 @@ impl Attached {
         self.headroom.set(node, drivers, self.nodes.get(node));
     }
 
-    /// By how many pods on nodes a claim is used that they name themselves.
+    /// Returns how many placed pods refer to the claim by name. Ephemeral volumes are not included.
     pub(super) fn users(&self, claim: &PodKey) -> u32 {
         self.users.get(claim).map_or(0, |users| users.named)
     }
 
-    /// The volume that a claim counts as which pods on nodes use.
+    /// Adds a pod's volumes to the counts of its node, or subtracts them if `comes` is false.
+    /// `resolve` returns the CSI volume behind a claim.
     pub(super) fn count(
         &mut self,
         pod: &PodInfo,
@@ -164,7 +167,8 @@ impl Attached {
         }
     }
 
-    /// Finds out anew which volume a claim counts as.
+    /// Looks up the CSI volume behind a claim again. If it has changed, updates the counts of all
+    /// nodes that use the claim.
     pub(super) fn resolve(
         &mut self,
         claim: &PodKey,
@@ -220,7 +224,7 @@ impl Attached {
         Some(attachment.info)
     }
 
-    /// A volume came, went or changed: its attachments may count or not any more.
+    /// Recounts the attachments of a volume after the volume was created, changed or deleted.
     pub(super) fn resolve_attachments(
         &mut self,
         volume: &str,
@@ -277,7 +281,7 @@ impl NodeAttached {
         self.holders(id).pods
     }
 
-    /// Whether the volume is attached, whoever uses it.
+    /// Whether a VolumeAttachment attaches the volume to this node, even if no pod uses it.
     pub fn is_attached(&self, id: &VolumeId) -> bool {
         self.holders(id).attachments > 0
     }
@@ -288,7 +292,8 @@ impl NodeAttached {
     }
 }
 
-/// How a driver calls a volume. Of kinds that drivers have taken over attachments do not count.
+/// Returns the handle of a CSI volume. Returns None for other volumes, including migrated in-tree
+/// volumes, whose attachments are not counted.
 fn handle_of(volume: Option<&VolumeInfo>) -> Option<Str> {
     match &volume?.source {
         VolumeSource::Csi { handle, .. } => Some(handle.clone()),

@@ -16,14 +16,17 @@ use crate::snapshot::{NodeIndex, NodeTable, View};
 
 #[derive(Debug, Default)]
 pub(super) struct Capacities {
-    /// Each list is sorted by name, which makes the choice among several the same every time.
+    /// The CSIStorageCapacity objects of each storage class. They are sorted by name, so that the
+    /// choice among several is deterministic.
     by_class: BTreeMap<Str, Vec<Published>>,
     classes: FxHashMap<PodKey, Str>,
-    /// Changes whenever a position or a topology does.
+    /// A counter that increases when an object is added or removed, or its topology changes. A
+    /// cached `Reach` with an older value is stale.
     layout: u64,
 }
 
-/// The amounts are copied, so that a pass over thousands of nodes reads one block of memory.
+/// One CSIStorageCapacity. Its amounts are copied out of `info`, so that a pass over thousands of
+/// nodes reads one block of memory.
 #[derive(Debug)]
 struct Published {
     info: Arc<CapacityInfo>,
@@ -31,14 +34,16 @@ struct Published {
     bytes: Option<i64>,
 }
 
-/// The positions in the list of one class that each node reaches.
+/// Which CSIStorageCapacity objects of one class each node can reach, as positions in the class's
+/// list.
 #[derive(Debug)]
 pub(in crate::snapshot) struct Reach {
     layout: u64,
-    /// Node by node. Those of each node begin at its `starts`.
+    /// The reachable positions of all nodes, one node after another. `starts` has each node's
+    /// offset.
     positions: Vec<usize>,
     starts: Vec<usize>,
-    /// By position, whether several nodes reach it.
+    /// For each CSIStorageCapacity, whether more than one node can reach it.
     is_shared: Vec<bool>,
 }
 
@@ -46,7 +51,8 @@ pub(in crate::snapshot) struct Reach {
 pub(crate) struct FreeStorage<'a> {
     published: &'a [Published],
     reach: Arc<Reach>,
-    /// By position, the bytes of the volumes that are decided but not yet published.
+    /// For each CSIStorageCapacity, the bytes of new volumes that the driver's report does not
+    /// include yet.
     taken: Vec<i64>,
 }
 
@@ -54,7 +60,7 @@ pub(crate) struct FreeStorage<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FreeCapacity<'a> {
     pub info: &'a Arc<CapacityInfo>,
-    /// None if the driver publishes only the size of its largest volume.
+    /// The free bytes. None if the driver publishes only a maximum volume size.
     pub bytes: Option<i64>,
     /// The size of the largest volume that still fits.
     pub volume_max: Option<i64>,
@@ -170,12 +176,13 @@ impl<'a> View<'a> {
 }
 
 impl<'a> FreeStorage<'a> {
-    /// What a node reaches, by name.
+    /// Returns the CSIStorageCapacity objects that a node can reach, sorted by name.
     pub(crate) fn on(&self, node: NodeIndex) -> impl Iterator<Item = FreeCapacity<'a>> {
         self.reach.of(node.index()).iter().map(|position| self.at(*position))
     }
 
-    /// The bytes that each node has for itself. Infinite where storage is shared or has no size.
+    /// Returns the free bytes of local storage on each node. The amount is infinite if the node
+    /// reaches storage that is shared with other nodes or has no published size.
     pub(crate) fn local_bytes(&self) -> Vec<f32> {
         let bytes = |position: &usize| {
             let local = self.at(*position).bytes.filter(|_| !self.reach.is_shared[*position]);
@@ -189,7 +196,8 @@ impl<'a> FreeStorage<'a> {
         let Published { info, volume_max, bytes } = &self.published[position];
         let taken = self.taken[position];
         let bytes = bytes.map(|bytes| bytes.saturating_sub(taken));
-        // As in kube-scheduler, the published maximum alone decides while nothing is promised.
+        // While no storage is reserved, only the published maximum limits a volume, as in
+        // kube-scheduler.
         let left = bytes.filter(|_| taken != 0).unwrap_or(i64::MAX);
         FreeCapacity { info, bytes, volume_max: volume_max.map(|max| max.min(left)) }
     }

@@ -6,14 +6,14 @@ use crate::api::claim::BETA_CLASS;
 use crate::groups::Claimed;
 use crate::model::{Labels, PodKey, Quantity, Selector, SelectorError, Str};
 
-/// Says on a claim that its binding is complete.
+/// The annotation which shows that the binding of a claim is complete.
 pub const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
-/// Says on a claim for which node its volume is to be made.
+/// The annotation of a claim that names the node for which its volume is to be provisioned.
 pub const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 const FILESYSTEM: &str = "Filesystem";
 const STORAGE: &str = "storage";
 
-/// A claim, decoded once.
+/// A PersistentVolumeClaim, converted once to the form that decisions read.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClaimInfo {
     pub key: PodKey,
@@ -21,12 +21,12 @@ pub struct ClaimInfo {
     pub resource_version: Str,
     pub created: Option<jiff::Timestamp>,
     pub labels: Labels,
-    /// Empty where the claim asks for no class.
+    /// The name of the storage class. Empty if the claim asks for none.
     pub class: Str,
     /// The volume that the claim names; empty if none.
     pub volume: Str,
     pub bind_completed: bool,
-    /// Its volume is gone.
+    /// Whether the claim's phase is Lost, which means that its volume is gone.
     pub lost: bool,
     pub terminating: bool,
     /// The node for which a volume is to be made.
@@ -36,9 +36,9 @@ pub struct ClaimInfo {
     pub access_modes: Vec<Str>,
     pub mode: Str,
     pub attributes_class: Str,
-    /// What its volume is a clone of.
+    /// The data source from which the claim's volume is cloned or restored.
     pub source: Option<api::claim::DataSource>,
-    /// Which volumes it takes, if it says so.
+    /// The label selector for volumes, if the claim has one.
     pub selector: Option<Result<Selector, SelectorError>>,
     /// The uid of the object that manages the claim; empty if none.
     pub controller: Str,
@@ -70,13 +70,14 @@ impl ClaimInfo {
         }
     }
 
-    /// Whether claim and volume have found each other for good.
+    /// Whether the claim names a volume and its binding is complete.
     pub fn is_bound(&self) -> bool {
         !self.volume.is_empty() && self.bind_completed
     }
 
-    /// Whether the claim waits for a volume that somebody fills with data, which can take hours.
-    /// Populators and Velero's data mover, which sets a selector, read the selected node only once.
+    /// Whether the claim waits for a volume that is being filled with data, which can take hours.
+    /// Such a claim has a data source for a populator, or a selector from Velero's data mover. Both
+    /// tools read the selected node only once.
     pub(crate) fn awaits_data(&self) -> bool {
         !self.is_bound() && (self.source.is_some() || self.selector.is_some())
     }
@@ -93,7 +94,7 @@ impl ClaimInfo {
         }
     }
 
-    /// What tells the member of a database that the claim is for.
+    /// Returns the fields that identify the database member to which the claim belongs.
     pub fn claimed(&self) -> Claimed<'_> {
         Claimed {
             namespace: &self.key.namespace,
@@ -103,7 +104,7 @@ impl ClaimInfo {
         }
     }
 
-    /// Why a claim that is made for one pod alone cannot be used by this one.
+    /// Returns the error message for an ephemeral volume whose claim is not owned by this pod.
     pub fn not_of(&self, pod: &PodInfo) -> String {
         let claim = &self.key;
         let pod = &pod.key;
@@ -111,17 +112,18 @@ impl ClaimInfo {
     }
 }
 
-/// What a volume or a claim holds; what says nothing holds a file system.
+/// Returns the volume mode of a volume or a claim. The default is `Filesystem`.
 pub(super) fn mode_or_default(mode: Option<&Str>) -> Str {
     mode.cloned().unwrap_or_else(|| FILESYSTEM.into())
 }
 
-/// The class of a volume or a claim.
+/// Returns the storage class of a volume or a claim. The beta annotation overrides the field in the
+/// spec.
 pub(super) fn class_of(meta: &api::ObjectMeta, field: &Str) -> Str {
     meta.annotations.get(BETA_CLASS).unwrap_or(field).clone()
 }
 
-/// The storage that a list of amounts offers.
+/// Returns the `storage` amount in a resource list, or zero if there is none.
 pub(super) fn storage_of(amounts: &api::ResourceList) -> Quantity {
     amounts.get(STORAGE).cloned().unwrap_or_default()
 }

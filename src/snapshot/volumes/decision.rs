@@ -1,4 +1,4 @@
-//! What is decided for the claims of a pod, together with its node.
+//! The decisions about a pod's claims, which the scheduler makes when it chooses the pod's node.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,29 +7,29 @@ use crate::model::{PodKey, Str};
 /// What has to be done so that one claim of a pod can be used on the pod's node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ClaimDecision {
-    /// The claim gets a volume that is there.
+    /// The claim is bound to an existing volume.
     Bind {
         claim: PodKey,
         volume: Str,
-        /// The version of the volume on which this was decided, or that was written to last.
+        /// The volume's resource version at the time of the decision, or of the last write to it.
         resource_version: Str,
-        /// The volume has had the claim's name since.
+        /// Whether the reference to the claim has been written to the volume.
         #[serde(default)]
         written: bool,
     },
-    /// A volume is made for the claim where this node can reach it.
+    /// A new volume is provisioned for the claim, where this node can reach it.
     Provision {
         claim: PodKey,
         node: Str,
-        /// The version of the claim on which this was decided, or that was written to last.
+        /// The claim's resource version at the time of the decision, or of the last write to it.
         resource_version: Str,
-        /// The claim has had the node's name since.
+        /// Whether the selected node has been written to the claim.
         #[serde(default)]
         written: bool,
         class: Str,
-        /// In bytes.
+        /// The size of the new volume, in bytes.
         size: i64,
-        /// The capacity object that promises the room, where the driver publishes any.
+        /// The CSIStorageCapacity from which the storage is taken, if the driver publishes any.
         capacity: Option<PodKey>,
     },
 }

@@ -1,4 +1,4 @@
-//! Which nodes have which of the disks that pods may have to fight for.
+//! Tracks the inline disks on each node that two pods cannot always share.
 
 use rustc_hash::FxHashMap;
 
@@ -6,11 +6,11 @@ use crate::model::Str;
 use crate::snapshot::pod_volumes::Exclusive;
 use crate::snapshot::{NodeIndex, PodInfo};
 
-/// The disks of pods on nodes, by what two of them have in common that may be one.
+/// The inline disks of placed pods, with their nodes. Disks that could conflict have the same key.
 #[derive(Debug, Default)]
 pub(super) struct Disks(FxHashMap<Name, Vec<(NodeIndex, Exclusive)>>);
 
-/// The part of a disk's identity that is equal for one disk.
+/// The fields that identify a disk, such as the pool and the image of an RBD volume.
 type Name = (Str, Str);
 
 impl Disks {
@@ -29,7 +29,7 @@ impl Disks {
         }
     }
 
-    /// The nodes that have a disk with which this one cannot be, once for each.
+    /// Returns each disk of a placed pod that conflicts with `disk`, with its node.
     pub(super) fn conflicts<'a>(
         &'a self,
         disk: &'a Exclusive,

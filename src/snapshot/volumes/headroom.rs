@@ -1,4 +1,5 @@
-//! How many more volumes each node takes, so that only the nearly full ones need a closer look.
+//! Tracks how many more volumes each node can attach, so that only nearly full nodes need a closer
+//! look.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -8,17 +9,20 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::{NodeAttached, NodeDrivers};
 use crate::model::Str;
 
-/// The nodes whose drivers have limits. The headroom of a node is that of its fullest driver.
+/// How many more volumes each node can attach, for nodes whose drivers have limits. With several
+/// drivers, the lowest number is used.
 #[derive(Debug, Default)]
 pub(super) struct Headroom {
     of_node: FxHashMap<Str, (Arc<NodeDrivers>, i64)>,
     ascending: BTreeSet<(i64, Str)>,
-    /// The nodes that have changed since `take_changed`. None if any node may have.
+    /// The nodes that have changed since the last call of `take_changed`. None means that all nodes
+    /// must be read again.
     changed: Mutex<Option<FxHashSet<Str>>>,
 }
 
 impl Headroom {
-    /// Takes in the drivers of a node, or that it has none any more.
+    /// Sets the CSI drivers of a node, and recomputes its headroom. None means that its CSINode was
+    /// deleted.
     pub(super) fn set(
         &mut self,
         node: &str,
@@ -47,14 +51,14 @@ impl Headroom {
         }
     }
 
-    /// The volumes of a node have changed.
+    /// Recomputes the headroom of a node after its volumes have changed.
     pub(super) fn update(&mut self, node: &str, attached: Option<&NodeAttached>) {
         if let Some((drivers, _)) = self.of_node.get(node) {
             self.set(node, Some(drivers.clone()), attached);
         }
     }
 
-    /// None if the node has no limit.
+    /// Returns how many more volumes the node can attach, or None if it has no limit.
     pub(super) fn of(&self, node: &str) -> Option<i64> {
         self.of_node.get(node).map(|(_, left)| *left)
     }

@@ -8,8 +8,9 @@ use crate::model::{PodKey, Str};
 use crate::snapshot::PodInfo;
 
 impl Volumes {
-    /// The pod without the claims that have no volume here. A pod that runs has its volumes, but a
-    /// dump can lack them, or what shows them. They then keep it off no node.
+    /// Returns the pod without the claims that are unbound, or whose claim or volume the snapshot
+    /// lacks. A running pod has its volumes, but a dump can be incomplete. Missing objects must not
+    /// keep the pod off any node.
     pub fn with_known_claims(&self, pod: PodInfo) -> PodInfo {
         let is_known = |volume: &&PodVolume| {
             volume.claim().is_none_or(|(name, _)| {
@@ -21,7 +22,7 @@ impl Volumes {
         PodInfo { volumes, ..pod }
     }
 
-    /// The claims of a pod; none for one that is not known.
+    /// Returns the claims of a pod, with None for each claim that is not known.
     pub fn claims_of(&self, pod: &PodInfo) -> impl Iterator<Item = Option<&ClaimInfo>> {
         let names = pod.volumes.iter().filter_map(PodVolume::claim);
         names.map(|(name, _)| {

@@ -1,5 +1,5 @@
-//! Claims and volumes: what the API server shows of them, what has been decided and is not shown
-//! yet, and the indexes and counters that save walking over all of them.
+//! Claims and volumes: their state in the API server, the scheduler's decisions that it does not
+//! show yet, and the indexes and counters that avoid scanning all of them.
 
 mod assumed;
 mod attached;
@@ -60,11 +60,11 @@ pub struct Volumes {
     drivers: BTreeMap<Str, Arc<DriverInfo>>,
     nodes: FxHashMap<Str, Arc<NodeDrivers>>,
     capacities: Capacities,
-    /// The volumes of each class that nobody has, from small to large.
+    /// The available, unclaimed volumes of each class, sorted by size.
     available: FxHashMap<Str, BTreeMap<(Quantity, Str), Arc<VolumeInfo>>>,
-    /// The volumes that are bound to a claim, or set aside for it.
+    /// For each claim name, the volumes whose `claimRef` names it.
     claimed: FxHashMap<PodKey, BTreeSet<Str>>,
-    /// The claims that name a volume.
+    /// For each volume, the claims whose `volumeName` names it.
     naming: FxHashMap<Str, BTreeSet<PodKey>>,
     /// By class, the number of claims of each size.
     claim_sizes: FxHashMap<Str, BTreeMap<i64, i64>>,
@@ -89,7 +89,7 @@ impl Volumes {
         self.volumes.values().map(|volume| &**volume)
     }
 
-    /// The claims that name a volume, or are decided to get it.
+    /// Returns the claims that name this volume, or that the scheduler has decided to bind to it.
     pub(crate) fn claims_wanting<'a>(
         &'a self,
         volume: &'a str,
@@ -98,7 +98,7 @@ impl Volumes {
         self.naming.get(volume).into_iter().flatten().chain(decided)
     }
 
-    /// The volumes that earlier claims of the same name have left.
+    /// Returns the volumes that still refer to a deleted claim with the same name as `claim`.
     pub(crate) fn left_before<'a>(
         &'a self,
         claim: &'a ClaimInfo,
@@ -113,27 +113,29 @@ impl Volumes {
             || self.claimed.get(claim).is_some_and(|volumes| !volumes.is_empty())
     }
 
-    /// A volume of a class; if possible, one with a node affinity.
+    /// Returns any one volume of a class. A volume with a node affinity is preferred.
     pub(crate) fn example_of(&self, class: &str) -> Option<&Arc<VolumeInfo>> {
         self.volume(self.places.example(class)?)
     }
 
-    /// The labels that volumes demand of nodes, each once.
+    /// Returns the distinct node labels that the node affinities of volumes require, with their
+    /// allowed values.
     pub(crate) fn demanded_labels(&self) -> impl Iterator<Item = (&Str, &[Str])> {
         self.places.demanded_labels()
     }
 
-    /// The nodes on which some driver takes fewer than this many more volumes.
+    /// Returns the nodes on which some CSI driver has fewer than `volumes` free attachment slots.
     pub(crate) fn nodes_short_of(&self, volumes: i64) -> impl Iterator<Item = &Str> {
         self.attached.headroom.below(volumes)
     }
 
-    /// How many more volumes a node takes; none if it has no limit.
+    /// Returns how many more volumes a node can attach, or None if it has no limit.
     pub(super) fn headroom(&self, node: &str) -> Option<i64> {
         self.attached.headroom.of(node)
     }
 
-    /// The nodes whose headroom has changed since the last call; none if that of any node may have.
+    /// Returns the nodes whose number of free attachment slots may have changed since the last
+    /// call. None means that all nodes must be read again.
     pub(super) fn take_changed_headroom(&self) -> Option<FxHashSet<Str>> {
         self.attached.headroom.take_changed()
     }
@@ -154,17 +156,17 @@ impl Volumes {
         self.drivers.get(name)
     }
 
-    /// What the drivers of a node say.
+    /// Returns the CSI drivers of a node and their limits, from its CSINode.
     pub fn node(&self, name: &str) -> Option<&Arc<NodeDrivers>> {
         self.nodes.get(name)
     }
 
-    /// The decisions on the claims of a pod that is on its way.
+    /// Returns the decisions about the claims of a pod that is being bound.
     pub fn decisions(&self, pod: &str) -> &[ClaimDecision] {
         self.assumed.decisions(pod)
     }
 
-    /// Takes in a claim; returns what it was before.
+    /// Adds or updates a claim. Returns its previous version, if any.
     pub fn set_claim(&mut self, claim: ClaimInfo) -> Option<Arc<ClaimInfo>> {
         let key = claim.key.clone();
         if !claim.volume.is_empty() {
@@ -207,7 +209,7 @@ impl Volumes {
         }
     }
 
-    /// Takes in a volume; returns what it was before.
+    /// Adds or updates a volume. Returns its previous version, if any.
     pub fn set_volume(&mut self, volume: VolumeInfo) -> Option<Arc<VolumeInfo>> {
         let volume = Arc::new(volume);
         let old = self.take_down_volume(&volume.name);
@@ -276,7 +278,8 @@ impl Volumes {
         self.capacities.remove(key)
     }
 
-    /// The uids of the pods whose decisions about claims count, although the pods are not bound.
+    /// Returns the uids of the pods that are not bound yet, but whose decisions about claims are
+    /// assumed.
     pub(crate) fn assuming_pods(&self) -> impl Iterator<Item = &Str> {
         self.assumed.decisions.keys()
     }
@@ -284,7 +287,8 @@ impl Volumes {
     fn forget_published_estimates(&mut self, key: &PodKey) {
         let claims = &self.claims;
         let claimed = &self.claimed;
-        // The volume exists before the claim shows it, and the driver has counted it.
+        // A new volume exists before its claim names it, and the driver's report already includes
+        // it.
         let is_made = |claim: &PodKey| has_volume(claims, claim) || claimed.contains_key(claim);
         self.assumed.on_capacity(key, is_made);
     }
@@ -298,38 +302,39 @@ impl Volumes {
         self.attached.remove_attachment(name)
     }
 
-    /// Whether volumes have been decided that a capacity object does not know of.
+    /// Whether storage is reserved against this CSIStorageCapacity for volumes that it does not
+    /// include yet.
     pub fn is_promised(&self, capacity: &PodKey) -> bool {
         self.assumed.is_estimated(capacity)
     }
 
-    /// Volumes that were made count beside what their driver has said, for so long at most. Returns
-    /// whether there is more room now, and when to look again.
+    /// Stops subtracting volumes from their driver's reported capacity once they have existed for
+    /// `time`. Returns whether this has freed storage, and when to call again.
     pub fn expire_promises(&mut self, now: Instant, time: Duration) -> (bool, Option<Instant>) {
         let claims = &self.claims;
         self.assumed.expire(now, time, |claim| has_volume(claims, claim))
     }
 
-    /// From now on others see the volumes as taken, the claims as belonging to the node, and the
-    /// room as used.
+    /// Assumes the decisions about a pod's claims. Other pods then see the volumes as taken, the
+    /// claims as tied to the node, and the storage as used.
     pub(super) fn assume(&mut self, pod: &Str, decisions: &[ClaimDecision]) {
         let version = |key: &PodKey| Some(self.capacities.get(key)?.resource_version.clone());
         self.assumed.insert(pod, decisions, version);
     }
 
-    /// Nothing came of the decisions.
+    /// Undoes `assume` for a pod whose decisions will not be carried out.
     pub(super) fn forget(&mut self, pod: &str) {
         if !planted(Bug::KeepClaimDecisions) {
             self.assumed.remove(pod);
         }
     }
 
-    /// What was decided has been carried out and is shown by now.
+    /// Drops the decisions for a pod once the API server shows that they have been carried out.
     pub(super) fn settle(&mut self, pod: &str) {
         self.assumed.settle(pod);
     }
 
-    /// Counts a pod's volumes on a node, or takes them off it.
+    /// Adds a pod's volumes to the counts of a node, or subtracts them if `comes` is false.
     pub(super) fn count(&mut self, pod: &PodInfo, node: (NodeIndex, &Str), comes: bool) {
         if pod.volumes.is_empty() {
             return;
@@ -357,7 +362,8 @@ impl Volumes {
         Some(old)
     }
 
-    /// A claim has changed: the volume behind it may be another.
+    /// Updates the counts of attached volumes after a claim has changed, because it may now have a
+    /// different volume.
     fn resolve_claim(&mut self, key: &PodKey) {
         let resolver =
             Resolver { claims: &self.claims, volumes: &self.volumes, classes: &self.classes };
@@ -372,7 +378,8 @@ impl Volumes {
         self.attached.resolve_attachments(name, |volume| volumes.get(volume).cloned());
     }
 
-    /// Classes hardly ever change, so all claims in use are looked at.
+    /// Updates the counts of attached volumes after a storage class has changed. This is rare, so
+    /// it scans all claims in use.
     fn resolve_class(&mut self, name: &str) {
         let claims = &self.claims;
         let of_class = |claim: &PodKey| claims.get(claim).is_some_and(|info| *info.class == *name);
@@ -384,7 +391,7 @@ impl Volumes {
     }
 }
 
-/// Finds out which volume of which driver a claim stands for.
+/// Looks up the CSI driver and the volume handle behind a claim.
 struct Resolver<'a> {
     claims: &'a FxHashMap<PodKey, Arc<ClaimInfo>>,
     volumes: &'a FxHashMap<Str, Arc<VolumeInfo>>,
@@ -392,8 +399,8 @@ struct Resolver<'a> {
 }
 
 impl Resolver<'_> {
-    /// The volume that a claim counts as. One that is not made yet counts for the driver that will
-    /// make it.
+    /// Returns the CSI volume behind a claim. A volume that does not exist yet gets a made-up id,
+    /// with the driver that will create it.
     fn volume_id(&self, key: &PodKey) -> Option<VolumeId> {
         let claim = self.claims.get(key)?;
         if let Some(volume) = self.volumes.get(&claim.volume) {

@@ -1,4 +1,4 @@
-//! Where the volumes of a cluster are, without a look at each of them.
+//! An index of volumes by class and by required node label, which avoids scanning all volumes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use crate::model::Str;
 pub(super) struct Places {
     /// The names of the volumes of each class. Those with a node affinity come last.
     by_class: BTreeMap<Str, BTreeSet<(bool, Str)>>,
-    /// How many volumes demand a label with one of these values.
+    /// For each label key and list of allowed values, how many volumes require it of their nodes.
     demanded: BTreeMap<(Str, Vec<Str>), usize>,
 }
 

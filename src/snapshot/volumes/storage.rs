@@ -1,4 +1,5 @@
-//! Classes, drivers, what drivers say of nodes and of their room, and attachments.
+//! StorageClass, CSIDriver, CSINode, CSIStorageCapacity and VolumeAttachment, in the form in which
+//! decisions read them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,11 +7,12 @@ use crate::api;
 use crate::api::storage::TopologySelectorTerm;
 use crate::model::{Labels, PodKey, Quantity, Selector, Str};
 
-/// The binding mode of claims that wait. The API server fills in the other one where none is said.
+/// The binding mode in which a claim waits for its first pod. The API server's default is
+/// `Immediate`.
 const LATE: &str = "WaitForFirstConsumer";
 /// The provisioner of classes whose volumes users create.
 const BY_HAND: &str = "kubernetes.io/no-provisioner";
-/// The annotation in which a node names the kinds of volumes that drivers have taken over there.
+/// The CSINode annotation that lists the in-tree plugins which are migrated to CSI on that node.
 pub(super) const MIGRATED_PLUGINS: &str = "storage.alpha.kubernetes.io/migrated-plugins";
 
 #[derive(Clone, Debug, PartialEq)]
@@ -19,36 +21,36 @@ pub struct ClassInfo {
     pub provisioner: Str,
     /// Whether claims wait for a pod that uses them and has a node.
     pub waits_for_consumer: bool,
-    /// Where volumes of the class can be made; anywhere if empty.
+    /// The `allowedTopologies` of the class. If empty, volumes can be created anywhere.
     pub topologies: Vec<TopologySelectorTerm>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DriverInfo {
     pub name: Str,
-    /// Whether it publishes its room.
+    /// Whether the driver publishes CSIStorageCapacity objects.
     pub storage_capacity: bool,
-    /// Whether pods keep off nodes on which it is not installed.
+    /// Whether pods that need the driver must avoid the nodes on which it is not installed.
     pub prevent_pods_if_missing: bool,
 }
 
-/// What the drivers of one node say.
+/// The CSI drivers of one node, from its CSINode.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeDrivers {
     pub name: Str,
-    /// The installed drivers, with how many volumes they take.
+    /// The installed drivers, each with its limit of attached volumes, if it has one.
     pub drivers: BTreeMap<Str, Option<i32>>,
-    /// The kinds of volumes that drivers have taken over.
+    /// The in-tree plugins that are migrated to CSI on this node.
     pub migrated: BTreeSet<Str>,
 }
 
-/// The room for volumes of a class, on the nodes of a topology.
+/// A CSIStorageCapacity: the free storage for one class that the nodes of one topology can reach.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CapacityInfo {
     pub key: PodKey,
     pub resource_version: Str,
     pub class: Str,
-    /// None where it can be reached from no node.
+    /// Selects the nodes that can reach the storage. None means that no node can.
     pub(super) topology: Option<Selector>,
     pub capacity: Option<Quantity>,
     pub volume_max: Option<Quantity>,
@@ -82,7 +84,7 @@ impl ClassInfo {
         self.serves_assuming(labels, false)
     }
 
-    /// The same, with this answer for each label that the node lacks.
+    /// Like `serves`, but a requirement on a label that the node lacks evaluates to `if_missing`.
     pub(crate) fn serves_assuming(&self, labels: &Labels, if_missing: bool) -> bool {
         let holds = |term: &TopologySelectorTerm| {
             term.match_label_expressions.iter().all(|rule| {
@@ -122,7 +124,7 @@ impl NodeDrivers {
 
 impl CapacityInfo {
     pub fn new(capacity: &api::CsiStorageCapacity) -> Self {
-        // A topology that cannot be read is none, as upstream has it.
+        // An invalid topology matches no node, as in kube-scheduler.
         let topology = capacity.node_topology.as_ref().and_then(|topology| topology.compile().ok());
         Self {
             key: api::Object::key(capacity),
@@ -134,25 +136,26 @@ impl CapacityInfo {
         }
     }
 
-    /// Whether volumes in this room can be reached from a node with these labels.
+    /// Whether a node with these labels can reach this storage.
     pub fn serves(&self, labels: &Labels) -> bool {
         self.topology.as_ref().is_some_and(|topology| topology.matches(labels))
     }
 
-    /// A label without which no node is served, with its value.
+    /// Returns one label, with its value, that a node must have to reach this storage.
     pub fn demanded_label(&self) -> Option<(&Str, &[Str])> {
         let (key, value) = self.topology.as_ref()?.equalities().next()?;
         Some((key, std::slice::from_ref(value)))
     }
 
-    /// How large a volume can be, in bytes. None where nothing is said.
+    /// Returns the largest possible volume in bytes: the maximum volume size, or else the capacity.
+    /// Returns None if the driver publishes neither.
     pub fn limit(&self) -> Option<i64> {
         self.volume_max.as_ref().or(self.capacity.as_ref()).map(Quantity::value)
     }
 }
 
 impl AttachmentInfo {
-    /// None where the object does not say enough to count.
+    /// Reads a VolumeAttachment. Returns None if it names no persistent volume or no driver.
     pub fn new(attachment: &api::VolumeAttachment) -> Option<Self> {
         let spec = &attachment.spec;
         let volume = spec.source.persistent_volume_name.clone()?;

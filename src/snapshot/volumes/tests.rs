@@ -1,4 +1,5 @@
-//! Counters equal a recount, and what is forgotten leaves no trace.
+//! Tests that the incremental counters equal a full recount, and that undone decisions leave no
+//! trace.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -182,7 +183,7 @@ fn room_counts_once_for_a_claim_and_until_somebody_newer_knows_of_it() {
     assert_eq!(taken(&snapshot, Overlay { claims, ..Overlay::default() }), 13);
     snapshot.forget_claims(&q);
     assert_eq!(now(&snapshot), 5);
-    // The pod is on its node; the driver has not spoken since.
+    // The pod is bound, but the driver has not published a new capacity yet.
     snapshot.volumes.set_claim(ClaimInfo::new(&claim("a").class("made").bound_to("v").build()));
     snapshot.settle_claims(&p);
     assert_eq!(now(&snapshot), 5);

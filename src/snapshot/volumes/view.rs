@@ -1,5 +1,5 @@
-//! Storage as a decision sees it: with what has been decided for other pods, and without what has
-//! been decided for pods that are supposed to be gone.
+//! Storage as a scheduling decision sees it. It includes the decisions about the claims of other
+//! pods, except for the pods that the overlay removes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,11 +15,11 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 #[derive(Clone, Copy, Debug)]
 pub struct VolumesView<'a> {
     volumes: &'a Volumes,
-    /// Pods whose decisions do not count.
+    /// The uids of the pods that the overlay removes. Their decisions about claims are ignored.
     removed: &'a BTreeSet<Str>,
-    /// Decisions of pods that are supposed to be on their way.
+    /// The decisions about the claims of the pods that the overlay adds, by the uid of the pod.
     added: &'a BTreeMap<Str, Vec<ClaimDecision>>,
-    /// Claims that are supposed to be new.
+    /// Hypothetical new claims, which replace the snapshot's claims of the same names.
     new_claims: &'a [Arc<ClaimInfo>],
 }
 
@@ -33,7 +33,7 @@ impl<'a> VolumesView<'a> {
         Self { volumes, removed, added, new_claims }
     }
 
-    /// Storage without what only this view supposes.
+    /// Returns the snapshot's storage, without the hypothetical changes of this view.
     pub fn shown(&self) -> &'a Volumes {
         self.volumes
     }
@@ -51,7 +51,8 @@ impl<'a> VolumesView<'a> {
         decided.or(claim.selected_node.as_ref())
     }
 
-    /// The volumes that are set aside for a claim: by the API server, or by a decision.
+    /// Returns the volumes that are reserved for a claim, by their `claimRef` or by a decision of
+    /// the scheduler.
     pub fn set_aside_for(&self, claim: &'a ClaimInfo) -> BTreeMap<&'a Str, &'a Arc<VolumeInfo>> {
         let is_new = self.new_claims.iter().any(|new| new.key == claim.key);
         let shown = self.volumes.claimed.get(&claim.key).filter(|_| !is_new).into_iter().flatten();
@@ -65,8 +66,7 @@ impl<'a> VolumesView<'a> {
         found.filter(|(_, volume)| free(volume)).collect()
     }
 
-    /// The volumes of the claim's class that nobody has and that are large enough, from small to
-    /// large.
+    /// Returns the unclaimed volumes of the claim's class that are large enough, smallest first.
     pub fn available(&self, claim: &ClaimInfo) -> impl Iterator<Item = &'a Arc<VolumeInfo>> {
         let least = (claim.size.clone().unwrap_or_default(), Str::default());
         let of_class = self.volumes.available.get(&claim.class).into_iter();
@@ -77,7 +77,8 @@ impl<'a> VolumesView<'a> {
             .filter(move |volume| !view.is_taken(volume))
     }
 
-    /// Those of them that also have the labels and the modes that the claim asks for.
+    /// Like `available`, but returns only the volumes that also have the labels and the modes that
+    /// the claim asks for.
     pub(crate) fn available_for(
         &self,
         claim: &ClaimInfo,
@@ -89,12 +90,12 @@ impl<'a> VolumesView<'a> {
         })
     }
 
-    /// The room for volumes of a class, by name.
+    /// Returns the CSIStorageCapacity objects of a class, sorted by name.
     pub fn capacities(&self, class: &str) -> impl Iterator<Item = &'a Arc<CapacityInfo>> {
         self.volumes.capacities.of_class(class)
     }
 
-    /// The capacity objects of which something may be [taken](Self::taken).
+    /// Returns the CSIStorageCapacity objects for which [`Self::taken`] may be more than zero.
     pub(super) fn estimated(&self) -> impl Iterator<Item = &'a PodKey> {
         let added = self.added.values().flatten().filter_map(|decision| match decision {
             ClaimDecision::Provision { capacity, .. } => capacity.as_ref(),
@@ -103,8 +104,8 @@ impl<'a> VolumesView<'a> {
         self.volumes.assumed.estimated().chain(added)
     }
 
-    /// How much of the room is taken by volumes that are decided and that it does not know of, in
-    /// bytes.
+    /// Returns the bytes of the new volumes that the scheduler has decided on, but that this
+    /// CSIStorageCapacity does not include yet.
     pub fn taken(&self, capacity: &CapacityInfo) -> i64 {
         let volumes = self.volumes;
         let taken = volumes.assumed.taken(
@@ -127,13 +128,13 @@ impl<'a> VolumesView<'a> {
         self.volumes.attached.node(node)
     }
 
-    /// The volume of a driver that a claim counts as.
+    /// Returns the CSI volume behind a claim, as it is counted against attach limits.
     pub fn volume_id(&self, claim: &PodKey) -> Option<VolumeId> {
         let Volumes { claims, volumes, classes, .. } = self.volumes;
         Resolver { claims, volumes, classes }.volume_id(claim)
     }
 
-    /// What has been decided on a claim.
+    /// Returns the decisions about a claim that apply in this view.
     fn decided(&self, claim: &'a PodKey) -> impl Iterator<Item = &'a ClaimDecision> {
         let removed = self.removed;
         let added = self.added;
@@ -142,7 +143,7 @@ impl<'a> VolumesView<'a> {
         assumed.chain(added.values().flatten().filter(move |one| one.claim() == claim))
     }
 
-    /// Whether it has been decided who gets the volume.
+    /// Whether a decision in this view binds a claim to the volume.
     fn is_taken(&self, volume: &VolumeInfo) -> bool {
         let mut assumed = self.volumes.assumed.of_volume(&volume.name);
         assumed.any(|(pod, _)| !self.removed.contains(pod))
@@ -154,7 +155,7 @@ impl<'a> VolumesView<'a> {
 }
 
 impl View<'_> {
-    /// By how many pods on nodes a claim is used. Claims that are made for one pod do not count.
+    /// Returns how many placed pods use a claim. Ephemeral volumes are not included.
     pub fn claim_users(&self, claim: &PodKey) -> i64 {
         let placed = i64::from(self.snapshot().volumes.attached.users(claim));
         let changes = self.changes().map(|(pod, _, comes)| {
@@ -165,7 +166,7 @@ impl View<'_> {
         placed + changes.sum::<i64>()
     }
 
-    /// The nodes on which a disk meets another that cannot be there with it.
+    /// Returns the nodes on which a pod has a disk that conflicts with `disk`.
     pub fn disk_conflicts(&self, disk: &Exclusive) -> Vec<NodeIndex> {
         let placed = &self.snapshot().volumes.disks;
         let mut found: Vec<(NodeIndex, &Exclusive)> = placed.conflicts(disk).collect();
@@ -181,7 +182,7 @@ impl View<'_> {
         found.into_iter().map(|(node, _)| node).collect()
     }
 
-    /// The volumes that drivers count for a pod that is on a node, or would be.
+    /// Returns the pod's volumes that count against the attach limits of CSI drivers.
     pub fn volume_ids(&self, pod: &PodInfo) -> BTreeSet<VolumeId> {
         let volumes = self.volumes();
         let ids = pod.volumes.iter().filter_map(|volume| match volume {

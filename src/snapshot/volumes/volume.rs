@@ -6,22 +6,23 @@ use crate::api::storage::ClaimRef;
 use crate::model::{Labels, NodeTerms, PodKey, Quantity, Str, is_label_of_host};
 use crate::snapshot::in_tree::InTree;
 
-/// Says on a volume that no person has chosen its claim.
+/// The annotation which shows that a controller, and not a user, chose the claim of a volume.
 pub const BOUND_BY_CONTROLLER: &str = "pv.kubernetes.io/bound-by-controller";
 
 /// The reclaim policy of volumes that stay when their claims are deleted.
 const RETAIN: &str = "Retain";
 
-/// A volume, decoded once.
+/// A PersistentVolume, converted once to the form that decisions read.
 #[derive(Clone, Debug, PartialEq)]
 pub struct VolumeInfo {
     pub name: Str,
     pub uid: Str,
     pub resource_version: Str,
-    /// Since when it is bound, or available. Its creation stands in if no status shows that.
+    /// When the volume entered its current phase. If the status does not say, its creation time is
+    /// used.
     pub phase_since: Option<jiff::Timestamp>,
     pub labels: Labels,
-    /// Empty where it belongs to no class.
+    /// The name of the storage class. Empty if the volume has none.
     pub class: Str,
     /// The claim that it is bound to, or set aside for.
     pub claim: Option<ClaimRef>,
@@ -33,26 +34,26 @@ pub struct VolumeInfo {
     pub terminating: bool,
     /// Whether it stays when its claim is deleted.
     pub is_retained: bool,
-    /// Nobody has it.
+    /// Whether the volume's phase is Available.
     pub available: bool,
-    /// From which nodes it can be reached; from all of them where it does not say.
+    /// The nodes that can reach the volume. None means that all nodes can.
     pub affinity: Option<NodeTerms>,
     pub source: VolumeSource,
-    /// It is a folder of whichever node its pod runs on.
+    /// Whether this is a `hostPath` volume: a directory on whichever node its pod runs.
     pub is_host_path: bool,
     /// The number of copies with which Longhorn has created it.
     pub longhorn_copies: Option<u32>,
 }
 
-/// Who serves a volume.
+/// The driver or plugin that provides a volume.
 #[derive(Clone, Debug, PartialEq)]
 pub enum VolumeSource {
-    /// A CSI driver, and how it calls the volume.
+    /// A CSI driver, with its handle for the volume.
     Csi {
         driver: Str,
         handle: Str,
     },
-    /// A kind of volume that Kubernetes once served itself.
+    /// An in-tree plugin that has been migrated to CSI.
     InTree(InTree),
     Other,
 }
@@ -92,20 +93,24 @@ impl VolumeInfo {
         })
     }
 
-    /// What even a volume that is set aside for the claim needs, besides its class and size.
+    /// Whether the volume has the claim's volume mode and attributes class, and is not being
+    /// deleted. Even a volume that is reserved for the claim must meet this, besides having the
+    /// class and size.
     pub(crate) fn can_serve(&self, claim: &ClaimInfo) -> bool {
         self.mode == claim.mode
             && self.attributes_class == claim.attributes_class
             && !self.terminating
     }
 
-    /// Whether it is tied to one machine. Drivers have labels of their own for that.
+    /// Whether the volume is tied to one node. Besides the hostname label, this recognizes the node
+    /// labels of drivers.
     pub(crate) fn is_local(&self) -> bool {
         let label = self.affinity.as_ref().and_then(|terms| terms.demanded_label());
         label.is_some_and(|(key, _)| is_label_of_host(key))
     }
 
-    /// Whether a node with these labels reaches the volume. Terms that cannot be read reach none.
+    /// Whether a node with these labels can reach the volume. An invalid node affinity matches no
+    /// node.
     pub fn is_reached_from(&self, labels: &Labels) -> bool {
         self.affinity.as_ref().is_none_or(|terms| terms.matches("", labels).unwrap_or(false))
     }
