@@ -39,7 +39,7 @@ use crate::api;
 use crate::groups::{Catalogue, GroupKey, MemberCandidate, Membership, Primaries, ResourceKind};
 use crate::model::{Labels, PodKey, Str};
 
-/// All groups; none without a catalogue.
+/// All replica groups of the cluster. There are none until a catalogue of presets is set.
 #[derive(Debug, Default)]
 pub struct Groups {
     catalogue: Option<Catalogue>,
@@ -52,9 +52,9 @@ pub struct Groups {
     counted: FxHashMap<Str, NodeIndex>,
     peers: Peers,
     sizes: Sizes,
-    /// StatefulSets, and what each adds to the wanted sizes of groups.
+    /// The StatefulSets, each with the number of members that it adds to its groups.
     sets: BTreeMap<PodKey, Set>,
-    /// Custom resources, which may say how large groups are to be.
+    /// The custom resources, which can declare the sizes of groups.
     declarations: Declarations,
     claims: MemberClaims,
     controllers: Controllers,
@@ -62,7 +62,7 @@ pub struct Groups {
 }
 
 impl Groups {
-    /// The groups of a pod, whether it stands on a node or not.
+    /// Computes the groups to which a pod belongs, whether it has a node or not.
     pub fn memberships(&self, pod: &PodInfo, namespace_labels: &Labels) -> Vec<Membership> {
         let Some(catalogue) = &self.catalogue else {
             return Vec::new();
@@ -92,18 +92,20 @@ impl Groups {
         found
     }
 
-    /// The groups of a pod that stands on a node or waits for one.
+    /// Returns the stored groups of a placed or pending pod. The list is empty for an unknown uid.
     pub fn of_known(&self, uid: &str) -> &[Membership] {
         let known = self.of_pod.get(uid).or_else(|| self.of_waiting.get(uid));
         known.map_or(&[], |memberships| memberships)
     }
 
-    /// The object that controls a pod, the one that controls that, and so on.
+    /// Returns the chain of a pod's owners: its controller, the controller of that object, and so
+    /// on.
     pub fn owners<'a>(&'a self, pod: &'a PodInfo) -> Vec<&'a api::OwnerReference> {
         self.controllers.above(pod.template.owner.as_ref())
     }
 
-    /// Whether a custom resource has something in a field that contains numbers.
+    /// Whether a custom resource has a value at `path`. Only fields that contain numbers or
+    /// switches are stored, so other fields seem empty.
     pub fn has_field(&self, key: &PodKey, group: &str, kind: &str, path: &str) -> bool {
         self.declarations.has_field(key, group, kind, path)
     }
@@ -121,9 +123,10 @@ impl Groups {
         self.by_key.iter()
     }
 
-    /// Whether pods that no preset knows are no group of a database, but help one: routers without
-    /// data of their own, say, or a host for backups. Their siblings show that, so that it is found
-    /// when somebody asks. A requirement that does not apply is no group either.
+    /// Whether a group only supports a database and is not a requirement of it. Examples are
+    /// routers without data of their own, or a host for backups, if no preset recognizes them. This
+    /// depends on the other groups of the database, so it is computed on each call. Also true for a
+    /// requirement that does not apply (see `is_idle`).
     pub fn is_helper(&self, key: &GroupKey) -> bool {
         if self.is_idle(key) {
             return true;
@@ -139,7 +142,7 @@ impl Groups {
         self.siblings(key).any(|(_, other)| !other.is_entry_point() && group.helps(other))
     }
 
-    /// The groups behind this one, in their order; all of them where there is none.
+    /// Returns the groups whose keys sort after `key`, in order. With None, returns all groups.
     pub fn after(&self, key: Option<&GroupKey>) -> impl Iterator<Item = (&GroupKey, &Group)> {
         let first = key.map_or(Bound::Unbounded, Bound::Excluded);
         self.by_key.range::<GroupKey, _>((first, Bound::Unbounded))
@@ -150,23 +153,25 @@ impl Groups {
         self.primaries.as_slice()
     }
 
-    /// Whether two hosts have members of one group.
+    /// Whether some group has members on both hosts.
     pub fn share(&self, one: NodeIndex, other: NodeIndex) -> bool {
         self.peers.share(one, other)
     }
 
-    /// The hosts that share groups with this one, in no particular order.
+    /// Returns the other hosts that have members of the same groups as `host`, in no particular
+    /// order.
     pub(crate) fn peers(&self, host: NodeIndex) -> impl Iterator<Item = NodeIndex> {
         self.peers.of(host)
     }
 
-    /// With how many others a host shares groups.
+    /// The number of other hosts that have members of the same groups as `host`.
     #[inline]
     pub fn scatter_width(&self, host: NodeIndex) -> usize {
         self.peers.width(host)
     }
 
-    /// The sizes of the members on these nodes, each with the number of its members.
+    /// Returns each distinct size of the members on these nodes, with the number of members of that
+    /// size.
     pub(crate) fn sizes_on(&self, nodes: &NodeSet) -> impl Iterator<Item = (MemberSize, u32)> {
         self.sizes.on(nodes)
     }
@@ -238,7 +243,7 @@ impl Groups {
         }
     }
 
-    /// A pod waits for a node. The rest of its groups may have to leave it room.
+    /// Records a pending pod in its groups, so that the other members can leave room for it.
     pub(super) fn set_waiting(&mut self, pod: &Arc<PodInfo>, labels: &Labels) {
         let memberships = self.memberships(pod, labels);
         if memberships.is_empty() {
@@ -253,7 +258,7 @@ impl Groups {
         self.of_waiting.insert(pod.uid.clone(), memberships.into());
     }
 
-    /// A pod does not wait any more.
+    /// Removes a pod from the pending members of its groups.
     pub(super) fn unset_waiting(&mut self, uid: &str) {
         let memberships = self.of_waiting.remove(uid);
         for membership in memberships.iter().flat_map(|memberships| memberships.iter()) {
@@ -265,7 +270,7 @@ impl Groups {
         }
     }
 
-    /// The pods that the StatefulSets of a group ask for, whether they are there or not.
+    /// Returns the pods that the StatefulSets of a group ask for, whether these pods exist or not.
     pub fn replicas_of<'a>(&'a self, key: &'a GroupKey) -> impl Iterator<Item = Replica<'a>> {
         let sets = self.by_key.get(key).into_iter().flat_map(|group| &group.sets);
         sets.flat_map(move |(name, rack)| {
@@ -301,12 +306,14 @@ impl Groups {
         self.set_of_pod(pod).map(|(set, _)| set.claims_of(&pod.name).collect()).unwrap_or_default()
     }
 
-    /// What a StatefulSet would ask of the node for a pod of this name.
+    /// Returns the requests and the node constraints with which a StatefulSet would create a pod of
+    /// this name.
     pub(crate) fn needs_in_template(&self, pod: &PodKey) -> Option<&NodeNeeds> {
         self.set_of_pod(pod).map(|(set, _)| &set.needs)
     }
 
-    /// The StatefulSet and the ordinal in the name of a pod.
+    /// Splits a pod name such as `db-2` into its StatefulSet and its ordinal. Returns None if no
+    /// such StatefulSet is known.
     fn set_of_pod(&self, pod: &PodKey) -> Option<(&Set, u32)> {
         let (name, ordinal) = pod.name.rsplit_once('-')?;
         Some((self.sets.get(&PodKey::new(pod.namespace.clone(), name))?, ordinal.parse().ok()?))
@@ -322,7 +329,7 @@ impl Groups {
         self.sets.get(set).is_none_or(|set| set.starts_in_order)
     }
 
-    /// Whether their StatefulSet creates `pod` only when `other` is ready.
+    /// Whether both pods belong to one StatefulSet that creates `pod` only after `other` is ready.
     pub(super) fn starts_after(&self, pod: &PodKey, other: &PodKey) -> bool {
         let both = self.set_of_pod(pod).zip(self.set_of_pod(other));
         both.is_some_and(|((set, ordinal), (other_set, other_ordinal))| {
@@ -330,7 +337,7 @@ impl Groups {
         })
     }
 
-    /// Takes in for which members a StatefulSet asks. Returns whether that has changed.
+    /// Adds or updates a StatefulSet. Returns whether the pods that it asks for have changed.
     pub(super) fn set_stateful_set(
         &mut self,
         set: &api::StatefulSet,
@@ -355,8 +362,8 @@ impl Groups {
         true
     }
 
-    /// Takes in who controls an object that may own pods. Returns the uids of the objects whose
-    /// pods may now be of other groups.
+    /// Records the controller of an object that may own pods. Returns the uids of the objects whose
+    /// pods may now belong to different groups.
     pub(super) fn set_controller(&mut self, object: &api::ObjectMeta) -> Vec<Str> {
         match self.controllers.set(object) {
             true => self.controllers.below(&object.uid),
@@ -364,12 +371,14 @@ impl Groups {
         }
     }
 
-    /// An object and everything that it controls, by uid.
+    /// Returns this uid and the uids of all objects that its object controls, directly or
+    /// indirectly.
     pub(super) fn below(&self, uid: &Str) -> Vec<Str> {
         self.controllers.below(uid)
     }
 
-    /// Finds the groups of the StatefulSets with these uids again, and returns their names.
+    /// Recomputes the groups of the StatefulSets with these uids. Returns the names of these
+    /// StatefulSets.
     pub(super) fn find_sets(
         &mut self,
         namespace: &Str,
@@ -389,12 +398,13 @@ impl Groups {
         names
     }
 
-    /// The kinds of custom resources that may say how large groups are to be.
+    /// Returns the kinds of custom resources that can declare the size of a group.
     pub fn declaring_kinds(&self) -> BTreeSet<ResourceKind> {
         self.catalogue.as_ref().map(Catalogue::declaring_kinds).unwrap_or_default()
     }
 
-    /// Takes in what a custom resource says. Returns whether that is new.
+    /// Adds or updates a custom resource, and rereads the settings of the groups in its namespace.
+    /// Returns whether the resource has changed.
     pub(super) fn set_custom_resource(&mut self, resource: &api::CustomResource) -> bool {
         let is_new = self.declarations.set(resource);
         if is_new {
@@ -418,7 +428,8 @@ impl Groups {
         }
     }
 
-    /// The groups of the pods of a StatefulSet, for example of the pod with this name.
+    /// Computes, from the template of a StatefulSet, the groups to which its pod named `pod` would
+    /// belong.
     fn memberships_of_set(
         &self,
         key: &PodKey,
@@ -454,7 +465,8 @@ impl Groups {
         found
     }
 
-    /// Counts the primaries of a group anew, of which one may be foreseen instead of another.
+    /// Recounts the primaries of a group, because a different member may now be the predicted
+    /// primary.
     fn count_primaries(&mut self, key: &GroupKey) {
         let members = self.by_key.get(key).into_iter().flat_map(|group| group.members.values());
         let primaries = members.filter(|member| {
@@ -465,7 +477,8 @@ impl Groups {
         primaries.iter().for_each(|uid| self.count_primary(uid));
     }
 
-    /// Counts a pod on its node where it is a primary, and nowhere where it is none.
+    /// Updates the number of primaries per node for one pod. The pod is counted only while it is a
+    /// primary.
     fn count_primary(&mut self, uid: &str) {
         let now = self.is_primary(uid).and_then(|key| {
             let member = self.by_key.get(key)?.members.get(uid)?;
@@ -483,7 +496,8 @@ impl Groups {
         }
     }
 
-    /// The group of which a placed pod is the primary, of those whose primaries are balanced.
+    /// Returns a group in which a placed pod is the primary. Only groups whose primaries are
+    /// balanced over the nodes are considered.
     fn is_primary(&self, uid: &str) -> Option<&GroupKey> {
         let memberships = self.of_pod.get(uid)?.iter();
         let mut own = memberships.filter(|one| counts_as_primary(one)).filter(|one| {

@@ -9,12 +9,13 @@ use crate::model::{Labels, PodKey, Str};
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{PodInfo, Snapshot};
 
-/// The names of the claims that presets know by their labels, group by group.
+/// The names of the claims of each group. `Catalogue::claim_set` decides which claims belong
+/// together.
 #[derive(Debug, Default)]
 pub(super) struct MemberClaims(BTreeMap<ClaimSet, BTreeSet<Str>>);
 
 impl Groups {
-    /// Takes in a claim that came, changed or was deleted.
+    /// Updates the index of claims after a claim was created, changed or deleted.
     pub(in crate::snapshot) fn change_claim(
         &mut self,
         old: Option<&ClaimInfo>,
@@ -39,13 +40,14 @@ impl Groups {
         }
     }
 
-    /// The claims of the group that this claim belongs to, itself included.
+    /// Returns the names of all claims of the same group as `claim`, including `claim` itself.
     pub fn claims_beside(&self, claim: &ClaimInfo) -> impl Iterator<Item = &Str> {
         let set = self.set_of(claim);
         set.and_then(|set| self.claims.0.get(&set)).into_iter().flatten()
     }
 
-    /// The groups of the member that a claim is for. `pod` mounts the claim and is not that member.
+    /// Returns the groups of the member for which a claim was created. `pod` is not that member,
+    /// but mounts the claim, as a Job that prepares the member does.
     pub fn memberships_of_claim(
         &self,
         claim: &ClaimInfo,
@@ -73,7 +75,8 @@ impl Groups {
         self.catalogue.as_ref()?.claim_set(claim.claimed())
     }
 
-    /// The pod for which a StatefulSet makes this claim: the StatefulSet and the name of the pod.
+    /// Finds the StatefulSet that creates a claim of this name. Returns its key, the StatefulSet,
+    /// and the name of the pod that the claim is for.
     fn replica_of_claim(&self, claim: &PodKey) -> Option<(&PodKey, &Set, Str)> {
         // A claim is called TEMPLATE-SET-ORDINAL, and both names may contain hyphens.
         claim.name.match_indices('-').find_map(|(hyphen, _)| {
@@ -87,7 +90,8 @@ impl Groups {
         })
     }
 
-    /// The group with these labels whose members exist. A claim does not say what controls them.
+    /// Finds the largest existing group whose key equals `key` except for the controller. A key
+    /// that was derived from a claim does not show what controls the members.
     fn with_same_labels(&self, key: &GroupKey) -> Option<&GroupKey> {
         let uncontrolled = |key: &GroupKey| GroupKey { controller: Str::default(), ..key.clone() };
         let first = uncontrolled(key);
@@ -98,7 +102,8 @@ impl Groups {
 }
 
 impl Snapshot {
-    /// The claims that a template or an operator has made for this pod, and would make again.
+    /// Returns the claims that a StatefulSet or an operator has created for this pod, and would
+    /// create again if they were deleted.
     pub(crate) fn own_claims<'a>(&self, pod: &'a PodInfo) -> Vec<&'a Str> {
         let groups = self.groups();
         let in_namespace = |name: &Str| PodKey::new(pod.key.namespace.clone(), name.clone());
@@ -125,14 +130,16 @@ impl Snapshot {
         pod.named_claims().filter(is_own).collect()
     }
 
-    /// The claims that have the data of a pod: its own, or all if it has none of its own.
+    /// Returns the claims that hold a pod's data: those that were created for this pod, or all of
+    /// its claims if there are none of those.
     pub(crate) fn data_claims<'a>(&self, pod: &'a PodInfo) -> Vec<&'a Str> {
         let own = self.own_claims(pod);
         if own.is_empty() { pod.named_claims().collect() } else { own }
     }
 
-    /// A StatefulSet that is all of another part of the database, is scaled to zero, and has left
-    /// a volume. Charts also have parts at zero that never ran.
+    /// Returns the name of a StatefulSet that runs another part of this database, is scaled to
+    /// zero, and has left a volume. That part must have no other pods. The volume shows that the
+    /// part has run: Helm charts also have parts with zero replicas that never ran.
     pub(crate) fn part_at_zero(&self, key: &GroupKey) -> Option<&Str> {
         let groups = self.groups();
         let (part, _) = groups.siblings(key).find(|(_, group)| {
@@ -149,8 +156,9 @@ impl Snapshot {
         Some(&name.name)
     }
 
-    /// What a new volume of the pod would be a clone of. A driver can create a clone beside its
-    /// source, whichever node the scheduler selects. That does not matter if all nodes reach it.
+    /// Returns the data source from which a new volume of the pod would be cloned. This matters
+    /// because a driver can create a clone next to its source, whichever node the scheduler
+    /// selects. Volumes that all nodes can reach are ignored.
     pub(crate) fn source_of_new_volume(&self, pod: &PodInfo) -> Option<&DataSource> {
         let replaced = self.data_claims(pod);
         let claims = self.volumes.claims_of(pod).flatten();
@@ -158,14 +166,15 @@ impl Snapshot {
             let volume = self.volumes.volume(&claim.volume);
             let source = match self.groups().replica_of_claim(&claim.key) {
                 Some((_, set, pod)) => set.source_of(&claim.key.name, &pod)?,
-                // An operator may use the same source again. Nobody can edit the old claim, so one
-                // restore of a cloud disk, which works in all zones, must not block moves forever.
+                // An operator may clone the new claim from the same source. But the old claim names
+                // its source forever. So a VolumeSnapshot is ignored unless the volume is local:
+                // snapshots of cloud disks work in all zones, and must not block moves forever.
                 None => claim.source.as_ref().filter(|source| {
                     *source.kind != *"VolumeSnapshot"
                         || volume.is_none_or(|volume| volume.is_local())
                 })?,
             };
-            // The volumes of manifests are simulated, and prove nothing.
+            // The volumes of manifests are simulated, so a missing node affinity proves nothing.
             let is_shared =
                 self.rendered.is_empty() && volume.is_some_and(|volume| volume.affinity.is_none());
             (!is_shared).then_some(source)

@@ -1,4 +1,4 @@
-//! Who controls the controllers of pods.
+//! Tracks the chains of owners above pods, such as ReplicaSet, Deployment and custom resource.
 
 use std::collections::BTreeSet;
 
@@ -7,27 +7,29 @@ use rustc_hash::FxHashMap;
 use crate::api::{ObjectMeta, OwnerReference};
 use crate::model::Str;
 
-/// Nobody nests controllers deeper; a ring of owners would have no end.
+/// The most owners that are followed upwards. Real chains are shorter, and the limit stops a cycle
+/// of owner references.
 const DEPTH_MAX: usize = 8;
 
-/// The controllers of StatefulSets, ReplicaSets, Deployments and custom resources. What a pod names
-/// itself is not repeated here.
+/// The controllers of StatefulSets, ReplicaSets, Deployments and custom resources. The direct
+/// controller of a pod is stored in the pod, and not here.
 #[derive(Debug, Default)]
 pub(super) struct Controllers {
-    /// By the uid of the object that is controlled.
+    /// The controller of each object, by the uid of the controlled object.
     parents: FxHashMap<Str, OwnerReference>,
     /// The uids of the objects that an object controls.
     children: FxHashMap<Str, BTreeSet<Str>>,
 }
 
 impl Controllers {
-    /// An owner, the one that controls it, and so on up to the topmost that is known.
+    /// Returns `owner`, its controller, and so on up to the topmost known controller.
     pub fn above<'a>(&'a self, owner: Option<&'a OwnerReference>) -> Vec<&'a OwnerReference> {
         let next = |owner: &&'a OwnerReference| self.parents.get(&owner.uid);
         std::iter::successors(owner, next).take(DEPTH_MAX).collect()
     }
 
-    /// An object and everything that it controls, by uid.
+    /// Returns this uid and the uids of all objects that its object controls, directly or
+    /// indirectly.
     pub fn below(&self, uid: &Str) -> Vec<Str> {
         let mut found = vec![uid.clone()];
         let mut next = 0;
@@ -40,7 +42,7 @@ impl Controllers {
         found
     }
 
-    /// Takes in who controls an object. Returns whether that has changed.
+    /// Records the controller of an object. Returns whether the controller has changed.
     pub fn set(&mut self, object: &ObjectMeta) -> bool {
         let controller = object.controller().filter(|owner| !owner.uid.is_empty());
         if object.uid.is_empty() || self.parents.get(&object.uid) == controller {
@@ -55,7 +57,7 @@ impl Controllers {
         true
     }
 
-    /// Forgets who controls an object. Returns whether it had a controller.
+    /// Forgets the controller of an object. Returns whether the object had one.
     pub fn remove(&mut self, uid: &Str) -> bool {
         let Some(controller) = self.parents.remove(uid) else {
             return false;

@@ -1,4 +1,7 @@
-//! Which StatefulSets have siblings: others of the same database, such as one for each server.
+//! Finds StatefulSets that form one database together, such as one StatefulSet for each server.
+//!
+//! Such StatefulSets are a *family*. What they have in common, such as a Service or a list of
+//! peers, is a *tie*.
 
 use std::collections::BTreeMap;
 
@@ -8,16 +11,18 @@ use crate::snapshot::orphans::uid_for_orphans;
 
 #[derive(Debug, Default)]
 pub(super) struct Families {
-    /// For each namespace and tie, the uids of its StatefulSets by their names.
+    /// For each namespace and tie (such as a shared Service), the names and uids of the
+    /// StatefulSets that have the tie.
     tied: BTreeMap<(Str, Tie), BTreeMap<Str, Str>>,
-    /// The ties of the StatefulSets of which only pods exist.
+    /// The ties of StatefulSets that do not exist, as derived from their orphaned pods.
     of_orphans: BTreeMap<PodKey, Vec<Tie>>,
-    /// The uids of the StatefulSets that have joined or left a family.
+    /// The uids of the StatefulSets that have joined or left a family of sibling StatefulSets.
     changed: Vec<Str>,
 }
 
 impl Families {
-    /// The family of a StatefulSet with these ties; none if it shares none.
+    /// Returns the family of the first of these ties that several StatefulSets in the namespace
+    /// have. Returns None if no tie is shared.
     pub fn of<'a>(&self, namespace: &Str, ties: &'a [Tie]) -> Option<&'a Family> {
         let is_shared = |tie: &&Tie| {
             self.tied.get(&(namespace.clone(), (*tie).clone())).is_some_and(|sets| sets.len() > 1)
@@ -70,7 +75,8 @@ impl Families {
         }
     }
 
-    /// The uids of the StatefulSets whose pods may now be in other groups.
+    /// Returns and clears the uids of the StatefulSets whose pods may now belong to different
+    /// groups.
     pub fn take_changed(&mut self) -> Vec<Str> {
         std::mem::take(&mut self.changed)
     }

@@ -1,4 +1,4 @@
-//! One replica group as it stands.
+//! The current state of one replica group: its members, its size and its rule.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,41 +12,47 @@ use crate::snapshot::declarations::{Declarations, Settings};
 use crate::snapshot::node_set::NodeIndex;
 use crate::snapshot::pod_info::PodInfo;
 
-/// Of a larger group, only so many members are asked for its settings.
+/// The most members of a group whose settings are compared to choose the group's definition.
 const ASKED_MAX: usize = 32;
 
-/// One group as it stands.
+/// The current state of one replica group.
 #[derive(Clone, Debug, Default)]
 pub struct Group {
-    /// The members that stand on nodes, by their uid.
+    /// The members that have a node, by their uid.
     pub members: BTreeMap<Str, Member>,
     /// The voters that wait for a node, by their uid.
     pub waiting: BTreeMap<Str, Arc<PodInfo>>,
-    /// How many members its StatefulSets ask for.
+    /// How many voters the group's StatefulSets ask for.
     pub wanted: u32,
-    /// The names of those of them that ask for any, with the racks that their templates declare.
+    /// The names of the StatefulSets that ask for at least one voter, each with the rack that its
+    /// template declares.
     pub(super) sets: BTreeMap<Str, Option<Str>>,
-    /// How many voters the list of peers of sibling StatefulSets has.
+    /// The number of voters in the list of peer addresses that the group's StatefulSets share. 0
+    /// without such a list.
     pub(super) listed: u32,
-    /// How many voters the next member has to expect: see [`Self::expect_third_voter`].
+    /// A lower bound for the group's size while the next member is placed: see
+    /// [`Self::expect_third_voter`].
     expected: u32,
-    /// How many voters custom resources ask for; none where they are not known.
+    /// How many voters the custom resources ask for. None if that is not known.
     declared: Option<u32>,
-    /// The rule that custom resources choose; none where they do not.
+    /// The rule that a switch in a custom resource selects. None if no such switch is on.
     switched: Option<Rule>,
-    /// What else custom resources say about the rule.
+    /// The other settings in custom resources that affect the rule.
     settings: Option<Box<Settings>>,
-    /// The definition of the member whose settings say most, such as a primary.
+    /// The definition of the member with the most complete settings, such as a primary. It applies
+    /// to the whole group.
     stated: Option<Arc<Definition>>,
-    /// How many members without data its StatefulSets ask for, if these change the rule.
+    /// How many arbiters (members without data) the StatefulSets ask for. They are counted only if
+    /// they affect the rule.
     pub(super) arbiters: u32,
-    /// The racks of the voters that wait, by their uid.
+    /// The racks of the pending voters, by their uid.
     waiting_racks: BTreeMap<Str, Str>,
-    /// What is made of members to come: of those that wait, or of templates.
+    /// The definition that pending pods or StatefulSet templates give the group. It is used while
+    /// no member has a node.
     pub(super) planned: Option<Arc<Definition>>,
-    /// How many of the members are primaries by the word of their operator.
+    /// How many members their operator currently marks as primary.
     live: u32,
-    /// The first by name of the StatefulSets that own voters on nodes.
+    /// The alphabetically first name of a StatefulSet that owns a voter on a node.
     first_owner: Option<Str>,
 }
 
@@ -63,17 +69,19 @@ pub struct Member {
 pub enum SizeSource {
     Policy,
     StatefulSet,
-    /// The object in which a user declares the database.
+    /// The size is declared in the custom resource of the database.
     CustomResource,
-    /// The members that were seen, and the ordinals in their names.
+    /// The size is inferred from the existing pods and the ordinals in their names.
     Ordinals,
 }
 
-/// On what it depends who of the members that may be primaries is the one.
+/// The inputs that decide which member is the predicted primary: whether the group has a live
+/// primary, and the name of its first StatefulSet.
 pub(super) type Lead = (bool, Option<Str>);
 
 impl Group {
-    /// The definition of most members; all have the same but while a policy changes.
+    /// Returns the definition of the group: that of the member with the most complete settings, or
+    /// else of any placed member, or else of pending pods and templates.
     pub fn definition(&self) -> Option<&Arc<Definition>> {
         let member = self.members.values().next();
         let placed = member.map(|member| &member.membership.definition);
@@ -85,13 +93,14 @@ impl Group {
         self.members.values().filter(|member| member.membership.voter)
     }
 
-    /// The racks that the database was told, as far as voters and templates say.
+    /// Returns the racks that are configured in the database, as its voters and their templates
+    /// show them.
     pub fn racks(&self) -> BTreeSet<&Str> {
         let placed = self.voters().filter_map(|member| member.membership.rack.as_ref());
         placed.chain(self.waiting_racks()).chain(self.sets.values().flatten()).collect()
     }
 
-    /// The racks of the voters that wait.
+    /// Returns the racks of the pending voters.
     pub(crate) fn waiting_racks(&self) -> impl Iterator<Item = &Str> {
         self.waiting_racks.values()
     }
@@ -102,33 +111,37 @@ impl Group {
         definition.terms.apart_by.as_ref().or(declared)
     }
 
-    /// The same, unless the racks that its members name come first.
+    /// Returns the node label whose values act as the racks of the database: that of `apart_by`.
+    /// Returns None if the members name two or more racks themselves, unless the rule comes from
+    /// Ceph's pools.
     pub(crate) fn label_of_racks<'a>(&'a self, definition: &'a Definition) -> Option<&'a Str> {
         self.apart_by(definition).filter(|_| self.is_of_pools() || self.racks().len() < 2)
     }
 
-    /// Why nothing is known of the rule, so that the database may be stronger or weaker.
+    /// Returns why the rule cannot be derived from Ceph's pools. The database may then tolerate
+    /// more or fewer failures than Quorate assumes.
     pub(crate) fn why_without_rule(&self) -> Option<&Str> {
         self.doubt_about_rule().filter(|_| self.is_of_pools())
     }
 
-    /// Whether the pools of Ceph tell its rule.
+    /// Whether this group's rule comes from the settings of Ceph's pools.
     pub(crate) fn is_of_pools(&self) -> bool {
         self.settings.as_ref().is_some_and(|settings| settings.is_of_pools)
     }
 
-    /// What custom resources say about the rule.
+    /// Returns the facts about the rule that were read from custom resources.
     pub(crate) fn declared_facts(&self) -> &[Fact] {
         self.settings.as_ref().map_or(&[], |settings| &settings.facts)
     }
 
-    /// What is assumed or not known about the copies, unless a policy states the rule.
+    /// Returns what is assumed or unknown about the copies of the data. Returns None if a policy
+    /// states the rule.
     pub(crate) fn doubt_about_copies<'a>(&'a self, definition: &'a Definition) -> Option<&'a Fact> {
         let declared = self.settings.as_ref().and_then(|settings| settings.copies.as_ref());
         declared.or(definition.terms.copies.as_ref()).filter(|_| !definition.is_rule_of_policy)
     }
 
-    /// Why a field of the custom resource puts the rule in doubt.
+    /// Returns why the rule may be wrong, if a field of the custom resource suggests that.
     pub(crate) fn doubt_about_rule(&self) -> Option<&Str> {
         self.settings.as_ref()?.doubt.as_ref()
     }
@@ -138,24 +151,27 @@ impl Group {
         self.settings.as_ref().is_some_and(|settings| settings.is_partial)
     }
 
-    /// Whether it has several pods, and all mount the same claims. They then have no copies.
+    /// Whether the group has several pods, and all of them mount the same claims. The pods then
+    /// have no separate copies of the data.
     pub(crate) fn shares_claims(&self) -> bool {
         let mut claims = self.pods().map(|pod| pod.named_claims().collect::<Vec<_>>());
         let first = claims.next().filter(|first| !first.is_empty());
         first.is_some_and(|first| self.pods().nth(1).is_some() && claims.all(|own| own == first))
     }
 
-    /// Whether its members are in several StatefulSets.
+    /// Whether the group's voters come from more than one StatefulSet.
     pub(crate) fn has_several_sets(&self) -> bool {
         self.sets.len() > 1
     }
 
-    /// The primary: a live one if there is one, else the one that is foreseen.
+    /// Returns the live primaries or, if there are none, the member that is predicted to become
+    /// primary.
     pub fn primaries(&self) -> impl Iterator<Item = &Member> {
         self.members.values().filter(|member| self.foresees(&member.pod, &member.membership))
     }
 
-    /// Whether a pod will be the primary, as far as can be foreseen. It need not be a member yet.
+    /// Whether a pod is a live primary, or is predicted to become the primary. The pod need not be
+    /// in the group yet.
     pub fn foresees(&self, pod: &PodInfo, membership: &Membership) -> bool {
         match membership.primary {
             Primary::Live => true,
@@ -164,7 +180,7 @@ impl Group {
         }
     }
 
-    /// The rule for so many voters.
+    /// Returns the rule that applies if the group has `size` voters.
     pub fn rule(&self, definition: &Definition, size: u32) -> Rule {
         let definition = self.stated.as_deref().unwrap_or(definition);
         let settings = self.settings.as_deref();
@@ -181,7 +197,7 @@ impl Group {
         counting.rule(rule.unwrap_or_else(|| definition.rule_for(size)), size, arbiters)
     }
 
-    /// How many voters there are to be, and who says so.
+    /// Returns how many voters the group should have, and where that number comes from.
     pub fn size(&self, definition: &Definition) -> (u32, SizeSource) {
         if let Some(size) = definition.desired_size {
             return (size, SizeSource::Policy);
@@ -191,13 +207,14 @@ impl Group {
         let of_sets = match self.wanted {
             0 => 0,
             _ if definition.rule == Rule::MastersMajority => 0,
-            // Members whose StatefulSet is missing are members still.
+            // Also count the voters whose own StatefulSet is missing.
             wanted => wanted
                 .saturating_add(count(self.strays().count()))
                 .max(self.listed)
                 .max(self.expected),
         };
-        // The StatefulSet of a missing member may be missing, too.
+        // The custom resource can ask for more, because a member can be missing together with its
+        // StatefulSet.
         let more = self.declared.filter(|declared| *declared > of_sets && *declared >= seen);
         if let Some(declared) = more {
             return (declared, SizeSource::CustomResource);
@@ -208,24 +225,25 @@ impl Group {
         if let Some(least) = definition.terms.subset {
             return (seen.max(least), SizeSource::Ordinals);
         }
-        // The ordinals of orphans can start anywhere, and too large a size would allow too many in
-        // one domain.
+        // Ignore the ordinals of orphaned pods, because they can start at any number. A size that
+        // is too large would allow too many members in one failure domain.
         let last = self.voting_pods().filter(|pod| pod.is_of("StatefulSet"));
         let last = last.filter_map(|pod| ordinal(&pod.key.name)).max();
         let named = last.map_or(0, |last| last.saturating_add(1));
         (seen.max(named.min(MEMBERS_MAX)).max(self.expected), SizeSource::Ordinals)
     }
 
-    /// Two voters of a quorum can lose none, so no domain would be safer for the second than that
-    /// of the first. But a restore creates one pod at a time, and the third is about to come.
+    /// Raises the size of a quorum of two voters to three. Two voters can lose none, so nothing
+    /// would keep the second out of the first one's failure domain. But a restore from a backup
+    /// creates one pod at a time, so a third voter is about to come.
     pub(in crate::snapshot) fn expect_third_voter(&mut self, definition: &Definition) {
         if self.size(definition).0 == 2 && self.rule(definition, 2).tolerance(2) == 0 {
             self.expected = 3;
         }
     }
 
-    /// How many voters are there only because a Deployment replaces others. Of each Deployment, the
-    /// ReplicaSet with the most pods shows its size.
+    /// Returns how many voters are extra pods of a Deployment's rolling update. The real size of
+    /// each Deployment is taken from its ReplicaSet with the most pods.
     fn surge(&self) -> usize {
         let mut sets: BTreeMap<(&str, Option<&Str>), usize> = BTreeMap::new();
         let mut pods = 0;
@@ -243,18 +261,18 @@ impl Group {
         pods - sizes.values().sum::<usize>()
     }
 
-    /// The voters of StatefulSets that are not known to ask for any.
+    /// Returns the voters whose StatefulSet is unknown, or asks for no voters of this group.
     fn strays(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
         let is_asked = |set: &Str| self.sets.contains_key(set);
         self.voting_pods().filter(move |pod| pod.stateful_set().is_some_and(|set| !is_asked(set)))
     }
 
-    /// The voters that are there, on nodes or waiting for one.
+    /// Returns the pods of all voters, whether they have a node or are pending.
     fn voting_pods(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
         self.voters().map(|member| &member.pod).chain(self.waiting.values())
     }
 
-    /// Reads again how many voters custom resources ask for, and by which rule they count.
+    /// Rereads the group's size, rule and other settings from the custom resources.
     pub(super) fn read_declared(&mut self, key: &GroupKey, declarations: &Declarations) {
         self.declared = None;
         self.switched = None;
@@ -280,7 +298,8 @@ impl Group {
         self.switched = switched;
     }
 
-    /// None unless an engine reads the settings of the members.
+    /// Returns the definition with the most complete settings among the members and templates.
+    /// Returns None unless an engine reads the settings of the members.
     fn most_stated(&self) -> Option<Arc<Definition>> {
         let placed = self.members.values().map(|member| &member.membership.definition);
         // A policy can select the pods by a label that their template does not have.
@@ -301,7 +320,7 @@ impl Group {
         self.waiting_racks.remove(uid);
     }
 
-    /// A member stands on a node. It waits no more.
+    /// Adds a member that has a node, and removes it from the pending voters.
     pub(in crate::snapshot) fn add(&mut self, member: Member) {
         let uid = member.pod.uid.clone();
         self.remove(&uid);
@@ -315,7 +334,7 @@ impl Group {
         self.members.insert(uid, member);
     }
 
-    /// A member has left its node, if it is one.
+    /// Removes a member that has left its node. Does nothing if the uid is not a member's.
     pub(in crate::snapshot) fn remove(&mut self, uid: &str) {
         let Some(member) = self.members.remove(uid) else {
             return;
@@ -323,15 +342,16 @@ impl Group {
         self.live -= u32::from(member.membership.primary == Primary::Live);
         let owner = voting_set(&member);
         let mut others = self.members.values().filter_map(voting_set);
-        // Mostly the next best member is of the same StatefulSet.
+        // This search usually ends at once, because most members share a StatefulSet.
         if owner.is_some() && owner == self.first_owner.as_ref() && others.all(|o| Some(o) != owner)
         {
             self.first_owner = self.members.values().filter_map(voting_set).min().cloned();
         }
     }
 
-    /// Whether the pods of the group help another one with the same owner: they keep no data and
-    /// the others do, or there is one pod of another program beside several.
+    /// Whether this group only supports `other`, which has the same owner. This is so if only
+    /// `other` has claims, or if this group is a single pod that runs a different program than the
+    /// several pods of `other`.
     pub(super) fn helps(&self, other: &Self) -> bool {
         let has_claims = |group: &Self| group.pods().any(|pod| pod.has_claims());
         let size = |group: &Self| group.pods().count().max(group.wanted as usize);
@@ -340,11 +360,13 @@ impl Group {
         is_alone || (!has_claims(self) && has_claims(other))
     }
 
-    /// Whether anything but a volume suggests a database: a preset, an engine, a policy, a name, or
-    /// several pods with claims.
+    /// Whether the group looks like a database for a better reason than having a volume: a preset,
+    /// an engine or a policy recognizes it, its name suggests a database, or several pods have
+    /// claims.
     pub(crate) fn resembles_database(&self, key: &GroupKey) -> bool {
         let is_known = self.definition().is_some_and(|definition| !definition.is_unknown());
-        // The engine of the image would have a requirement for a part that is a database.
+        // Skip pods whose image has a known engine. If they were a database, that engine would have
+        // recognized them.
         let is_other_part =
             |pod: &PodInfo| pod.template.software.as_ref().is_some_and(|it| it.engine().is_some());
         is_known
@@ -361,24 +383,26 @@ impl Group {
         (self.live > 0, self.first_set().cloned())
     }
 
-    /// Whether it has no pods and wants none, as when its StatefulSet is scaled to zero.
+    /// Whether the group has no pods and asks for none, as when its StatefulSet is scaled to zero.
     pub(crate) fn is_empty(&self) -> bool {
         self.members.is_empty() && self.waiting.is_empty() && self.wanted == 0 && self.arbiters == 0
     }
 
-    /// The first by name of the StatefulSets with voters. The others are named after it: those of
-    /// arbiters, say, or of replicas.
+    /// Returns the alphabetically first StatefulSet with voters. It is taken as the main one,
+    /// because others add a suffix to its name, as in `db` and `db-arbiter`.
     fn first_set(&self) -> Option<&Str> {
         self.first_owner.iter().chain(self.sets.keys().next()).min()
     }
 }
 
-/// The StatefulSet that owns a voter.
+/// Returns the StatefulSet of a member, or None if the member does not vote.
 fn voting_set(member: &Member) -> Option<&Str> {
     member.pod.stateful_set().filter(|_| member.membership.voter)
 }
 
-/// Every StatefulSet has a member of the lowest ordinal. That of the first counts.
+/// Whether the pod's StatefulSet does not sort after `first`. Each StatefulSet of a group has a pod
+/// with the lowest ordinal, but only that of the first is the predicted primary. Always true if the
+/// primary is not predicted by ordinal.
 fn is_first(pod: &PodInfo, membership: &Membership, first: Option<&Str>) -> bool {
     let own = pod.stateful_set().filter(|_| is_by_ordinal(membership));
     own.is_none_or(|own| first.is_none_or(|first| own <= first))

@@ -1,8 +1,8 @@
-//! Tells the members that a database is about to get from those that it has lost.
+//! Distinguishes the members that a growing database is about to get from those that it has lost.
 //!
-//! Both are missing, but a member that never had data is no lost copy. Its claims show the
+//! Both are missing, but a member that never had data is not a lost copy. The claims show the
 //! difference: a new member has no volume, and nothing shows that it had one. For example, `db-1`
-//! had one if `db-2` has an older claim, because members are added at the end.
+//! had a volume if `db-2` has an older claim, because members are added at the end.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -23,7 +23,7 @@ pub(crate) const CREATED_TOGETHER: Duration = Duration::from_secs(5);
 pub(crate) struct Established {
     pub group: Group,
     pub size: u32,
-    /// Whether the database has bound claims, so that a member without one stands out.
+    /// Whether the database has bound claims. If so, a member without one is probably new.
     pub has_volumes: bool,
 }
 
@@ -36,7 +36,8 @@ struct Voter<'a> {
 }
 
 impl Snapshot {
-    /// The group without its new members. None if it has none, or if nothing has run yet.
+    /// Returns the group without the members that are being added to it. Returns None if no member
+    /// is new, or if the database has never run.
     pub(crate) fn established(
         &self,
         key: &GroupKey,
@@ -44,7 +45,8 @@ impl Snapshot {
         definition: &Definition,
     ) -> Option<Established> {
         let (size, source) = group.size(definition);
-        // The pods of manifests are all new, and hidden claims may all be bound.
+        // New members cannot be recognized in manifests, where all pods are new, or if Quorate may
+        // not list claims, which could all be bound.
         if size.max(group.wanted) > MEMBERS_MAX
             || group.pods().any(|pod| self.rendered.contains(&pod.uid))
             || self.forbidden.iter().any(|kind| kind == "persistentvolumeclaims")
@@ -52,7 +54,7 @@ impl Snapshot {
             return None;
         }
 
-        // All members of a new shard are new.
+        // In a new shard, no member has a volume yet, so look at the other shards too.
         let shards = self.groups.siblings(key).map(|(_, other)| other);
         let shards = shards.filter(|it| it.definition().is_some_and(|it| is_alike(it, definition)));
         let has_volumes = std::iter::once(group)
@@ -78,7 +80,8 @@ impl Snapshot {
         (left > 0 || has_volumes).then_some(Established { group, size: left, has_volumes })
     }
 
-    /// Whether any voter of a group has or had a volume, also one without a pod.
+    /// Whether any voter of a group has or had a volume. Voters that currently have no pod are
+    /// included.
     pub(crate) fn has_volumes(&self, key: &GroupKey) -> bool {
         let group = self.groups.get(key).filter(|group| group.wanted <= MEMBERS_MAX);
         let voters = group.map(|group| self.voters(key, group)).unwrap_or_default();
@@ -107,7 +110,8 @@ impl Snapshot {
         created.chain(uncreated).collect()
     }
 
-    /// Returns the new voters, and the others.
+    /// Splits the voters into two lists: those that are being added and never had data, and the
+    /// rest.
     fn split_off_new<'a>(
         &self,
         key: &GroupKey,
@@ -119,11 +123,13 @@ impl Snapshot {
         for set in voters.chunk_by(|one, other| one.stem() == other.stem()) {
             let name = PodKey::new(key.namespace.clone(), set[0].stem());
             let starts_in_order = self.groups.sets.get(&name).is_some_and(|it| it.starts_in_order);
-            // Without volumes, only a member that runs shows that the set grows and is not lost.
+            // If the database has no volumes, a StatefulSet is growing only if one of its members
+            // has a node. Otherwise all its members may be lost.
             let may_grow = has_volumes
                 || set.iter().all(|voter| ordinal(&voter.name).is_none())
                 || set.iter().any(|voter| voter.has_node);
-            // The oldest claim of the members with a higher ordinal that are not new.
+            // The creation time of the oldest claim among the members that have a higher ordinal
+            // and are not new.
             let mut behind: Option<Option<Timestamp>> = None;
             for voter in set {
                 let created = self.claims_created(voter);
@@ -149,9 +155,11 @@ impl Snapshot {
     fn lacks_data(&self, voter: &Voter<'_>) -> bool {
         let is_known = |claim| self.volumes.claim(claim).is_some();
         let may_have_run = match voter.pod {
-            // A scheduler counts a pod on its node while the volumes are being made.
+            // Having a node does not prove that a pod has run: the scheduler assumes a pod on its
+            // node while the volumes are still being created.
             _ if voter.has_node => voter.claims.is_empty() || !voter.claims.iter().all(is_known),
-            // Rook has a Deployment for each disk of a host.
+            // A pending pod without claims may have data on its host. For example, Rook has a
+            // Deployment for each disk of a host.
             Some(pod) if ordinal(&voter.name).is_none() || pod.deployment().is_some() => {
                 voter.claims.is_empty() && pod.template.mobility.has_local_data
             }
@@ -160,8 +168,9 @@ impl Snapshot {
         !may_have_run && !voter.claims.iter().any(|claim| self.volumes.has_or_had_volume(claim))
     }
 
-    /// How many of the members that only a custom resource asks for are new. A claim that is named
-    /// like those of the voters, and that none of them has, belongs to a lost one.
+    /// Returns how many members are new, among those that only the custom resource asks for. Each
+    /// unused claim that has or had a volume, and is named like the voters' claims, belongs to a
+    /// lost member, which is not new.
     fn left_to_operator(&self, key: &GroupKey, size: u32, voters: &[Voter<'_>]) -> usize {
         let missing = (size as usize).saturating_sub(voters.len());
         let used: BTreeSet<&PodKey> = voters.iter().flat_map(|voter| &voter.claims).collect();
@@ -180,7 +189,7 @@ impl Snapshot {
 }
 
 impl Voter<'_> {
-    /// Its name without the ordinal, which is that of its StatefulSet.
+    /// Returns the voter's name without the ordinal, which is the name of its StatefulSet.
     fn stem(&self) -> &str {
         let numbered = self.name.rsplit_once('-').filter(|_| ordinal(&self.name).is_some());
         numbered.map_or(&self.name, |(stem, _)| stem)

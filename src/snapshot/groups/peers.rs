@@ -1,42 +1,46 @@
-//! Which hosts share groups.
+//! Tracks which pairs of hosts have members of the same group.
 
 use rustc_hash::FxHashMap;
 
 use crate::snapshot::node_set::NodeIndex;
 
-/// Groups of more members are left aside: they share hosts with nearly everybody, wherever they go,
-/// and their pairs would take more memory than all the rest.
+/// Groups with more members than this are ignored when pairs of hosts are counted. They share hosts
+/// with nearly every other host anyway, and their pairs would take more memory than all the rest.
 pub const SHARING_MAX: usize = 64;
 
-/// For each host, the others with which it shares groups, and in how many pairs of members.
+/// For each host, the other hosts that have members of the same groups, each with the number of
+/// such pairs of members.
 #[derive(Debug, Default)]
 pub(super) struct Peers {
     of_host: Vec<FxHashMap<NodeIndex, u32>>,
 }
 
 impl Peers {
-    /// Whether two hosts have members of one group.
+    /// Whether some group has members on both hosts.
     pub fn share(&self, one: NodeIndex, other: NodeIndex) -> bool {
         self.of_host.get(one.index()).is_some_and(|peers| peers.contains_key(&other))
     }
 
-    /// The hosts that share groups with this one, in no particular order.
+    /// Returns the other hosts that have members of the same groups as `host`, in no particular
+    /// order.
     pub fn of(&self, host: NodeIndex) -> impl Iterator<Item = NodeIndex> {
         self.of_host.get(host.index()).into_iter().flat_map(|peers| peers.keys().copied())
     }
 
-    /// With how many others a host shares groups.
+    /// The number of other hosts that have members of the same groups as `host`.
     #[inline]
     pub fn width(&self, host: NodeIndex) -> usize {
         self.of_host.get(host.index()).map_or(0, FxHashMap::len)
     }
 
-    /// A member comes to a host, while the others of its group stand on these.
+    /// Records that a member was placed on `host`. `others` are the hosts of the other members of
+    /// its group.
     pub fn come(&mut self, host: NodeIndex, others: impl ExactSizeIterator<Item = NodeIndex>) {
         self.change(host, others, true);
     }
 
-    /// A member has left a host, while the others of its group stand on these.
+    /// Records that a member has left `host`. `others` are the hosts of the other members of its
+    /// group.
     pub fn go(&mut self, host: NodeIndex, others: impl ExactSizeIterator<Item = NodeIndex>) {
         self.change(host, others, false);
     }
@@ -56,13 +60,14 @@ impl Peers {
             others.iter().for_each(|other| self.count(host, *other, comes));
             return;
         }
-        // The group becomes too large with this member, or small enough without it.
+        // The group crosses `SHARING_MAX`. Remove all its pairs if it grows, and add them back if
+        // it shrinks.
         for (place, one) in others.iter().enumerate() {
             others[place + 1..].iter().for_each(|other| self.count(*one, *other, !comes));
         }
     }
 
-    /// Counts one pair of members more, or less.
+    /// Adds one pair of members to the count for two hosts, or subtracts one if `comes` is false.
     fn count(&mut self, one: NodeIndex, other: NodeIndex, comes: bool) {
         if one == other {
             return;

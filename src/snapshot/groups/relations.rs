@@ -1,4 +1,4 @@
-//! What groups mean to each other: which requirements apply, and which database an address names.
+//! Relations between groups: which requirements apply, and which database an address refers to.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::snapshot::{Owners, PodInfo};
 
 /// The labels with the name of a Helm release.
 const RELEASE_LABELS: [&str; 2] = ["app.kubernetes.io/instance", "release"];
-/// The words in the name of a pooler that takes no writes.
+/// Words in the name of a connection pooler which show that it serves only reads.
 const READ_ONLY: [&str; 4] = ["ro", "readonly", "repl", "replica"];
 
 impl Groups {
@@ -31,7 +31,7 @@ impl Groups {
             .filter(move |(other, _)| *other != key)
     }
 
-    /// What `--ask` asks a pod of this group.
+    /// Returns the queries that `--ask` runs in a pod of this group, each with its container.
     pub(crate) fn questions(&self, key: &GroupKey, pod: &PodInfo) -> Vec<InContainer> {
         let Some(software) = &pod.template.software else { return Vec::new() };
         if self.has_masters(key) {
@@ -48,32 +48,34 @@ impl Groups {
         self.has_masters(key) || questions.any(|(question, _)| question.name == REDIS_CLUSTER.name)
     }
 
-    /// The role of a pod, if its database has answered and Quorate can change the role.
+    /// Returns the role of a pod, if its database has answered `--ask` and Quorate can change the
+    /// role.
     pub(crate) fn seat(&self, pod: &PodKey) -> Option<&Seat> {
         self.catalogue()?.roles().seat(pod)
     }
 
-    /// Whether a pod and the other members of its database have answered.
+    /// Whether a pod and the other members of its database have answered `--ask`.
     pub(crate) fn has_answered(&self, pod: &PodKey) -> bool {
         self.catalogue().is_some_and(|catalogue| catalogue.roles().has(pod))
     }
 
-    /// Whether a pod has answered that its database is paused.
+    /// Whether a pod has answered `--ask` by reporting that its database is paused.
     pub(crate) fn has_answered_paused(&self, pod: &PodKey) -> bool {
         self.catalogue().is_some_and(|catalogue| catalogue.roles().is_paused(pod))
     }
 
-    /// The place that etcd has for a pending pod.
+    /// Returns the peer URL and the old member id of a pending etcd pod, as etcd has reported them.
     pub(crate) fn vacancy(&self, pod: &PodKey) -> Option<&Vacancy> {
         self.catalogue()?.roles().vacancy(pod)
     }
 
-    /// Why asking the database of a group has not shown its roles.
+    /// Returns why `--ask` could not learn the roles in the database of a group.
     pub(crate) fn failure_of_asking(&self, key: &GroupKey) -> Option<&Str> {
         self.catalogue()?.roles().failure(&key.namespace, &key.cluster)
     }
 
-    /// Whether asking has failed only because a member is on a node that is down.
+    /// Whether `--ask` has failed for this database only because a member is on a node that is
+    /// down.
     pub(crate) fn was_skipped(&self, key: &GroupKey) -> bool {
         self.catalogue().is_some_and(|it| it.roles().was_skipped(&key.namespace, &key.cluster))
     }
@@ -83,7 +85,8 @@ impl Groups {
         all.filter_map(Group::definition).any(|it| it.rule == Rule::MastersMajority)
     }
 
-    /// Whether a group is a requirement that does not apply, or that adds nothing to another.
+    /// Whether a group's requirement can be ignored, because it does not apply to this database or
+    /// because another requirement already implies it.
     pub(crate) fn is_idle(&self, key: &GroupKey) -> bool {
         let Some(group) = self.by_key.get(key) else { return true };
         let is_implied = || self.siblings(key).any(|(_, other)| other.implies(group));
@@ -100,9 +103,10 @@ impl Groups {
         }
     }
 
-    /// Whether reports pass over a group, because nobody expects it to take writes.
+    /// Whether reports omit a group because it is not expected to take writes: it is a read-only
+    /// pooler, or is scaled to zero.
     pub(crate) fn is_left_out(&self, key: &GroupKey) -> bool {
-        // The last pods of a StatefulSet at zero take a while to end.
+        // A StatefulSet that is scaled to zero can still have pods that are terminating.
         let is_at_zero = |group: &Group| {
             group.wanted == 0
                 && group.pods().all(|pod| {
@@ -122,10 +126,12 @@ impl Groups {
         name.is_some_and(|name| name.split('-').any(|word| READ_ONLY.contains(&word)))
     }
 
-    /// Whether the pods of a StatefulSet only help: they have no volume for data, and are a single
-    /// pod or belong to a release in which other pods have claims.
+    /// Whether the pods of a StatefulSet only support a database. They must have no volume for
+    /// data. They must also be a single pod, or belong to a Helm release in which other pods have
+    /// claims.
     pub(super) fn is_without_data(&self, key: &GroupKey, group: &Group) -> bool {
-        // An engine has a requirement for each part with data, but is not asked below an operator.
+        // An engine recognizes each part of its database that has data. So an unrecognized pod with
+        // its image has none, unless an operator owns the pod: then the engine is not used.
         let is_other_part = |pod: &PodInfo| {
             pod.template.software.as_ref().is_some_and(|it| it.engine().is_some())
                 && !self.owners(pod).iter().any(|owner| owner.is_custom())
@@ -145,7 +151,8 @@ impl Groups {
         group.wanted == 1 || release.is_some_and(is_beside_data)
     }
 
-    /// The coordinators that the custom resources above the pods of a group name.
+    /// Returns the coordinators, such as ZooKeeper, that are named in the custom resources that own
+    /// a group's pods.
     pub(crate) fn declared_backends(&self, key: &GroupKey) -> Vec<Backend> {
         let Some(pod) = self.by_key.get(key).and_then(|group| group.pods().next()) else {
             return Vec::new();
@@ -156,7 +163,7 @@ impl Groups {
                 self.custom_resources(&PodKey::new(key.namespace.clone(), owner.name.clone()));
             namesakes.iter().filter(|resource| resource.kind == owner.kind)
         });
-        // A coordinator that the same resource creates does not need itself.
+        // The same resource may also create the coordinator, which must not depend on itself.
         let is_coordinator =
             names_coordinator(&pod.template.program) || names_coordinator(&key.part);
         let named = resources.filter(|_| !is_coordinator).flat_map(|one| coordinators(&one.spec));
@@ -167,8 +174,9 @@ impl Groups {
         backends.collect()
     }
 
-    /// The groups of a database that `client` needs; none if it is not known. An address reaches
-    /// only its own namespace, so that no tenant learns about the databases of another.
+    /// Returns the groups of the database `backend`, on which `client` depends. The list is empty
+    /// if that database is not known. An address is resolved only in the client's namespace, so
+    /// that no tenant learns about the databases of another.
     pub(crate) fn behind(
         &self,
         client: &GroupKey,
@@ -239,7 +247,8 @@ impl Group {
         self.sets.contains_key(name) || owners.any(|owner| *owner.name == *name)
     }
 
-    /// Whether each loss that `other` does not tolerate stops this group too.
+    /// Whether this group makes the requirement `other` redundant: each failure that stops `other`
+    /// also stops this group.
     fn implies(&self, other: &Self) -> bool {
         let tolerance = |group: &Self| {
             let definition = group.definition()?;

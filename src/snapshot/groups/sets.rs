@@ -17,7 +17,7 @@ pub(super) struct Set {
     pub uid: Str,
     /// The `schedulerName` in the template of its pods.
     pub scheduler_name: Str,
-    /// It is being deleted, and creates no more pods.
+    /// Whether the StatefulSet is being deleted, so that it creates no more pods.
     pub terminating: bool,
     /// The image of the main container of its pods, without its registry and version.
     pub program: Str,
@@ -32,38 +32,40 @@ pub(super) struct Set {
     claims: Vec<ClaimName>,
     /// The claim templates that have a data source, by name.
     sources: Vec<(Str, DataSource)>,
-    /// The groups to which it adds its replicas.
+    /// The groups to which the StatefulSet's pods belong, with their number in each.
     pub wanted: Vec<Wanted>,
 }
 
-/// What the template of a StatefulSet asks of a node.
+/// The resource requests and the node constraints in the pod template of a StatefulSet.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct NodeNeeds {
     pub requests: Resources,
-    /// Has only the node selector, the node affinity and the tolerations. None without any.
+    /// A pod spec with only the node selector, the node affinity and the tolerations. None if the
+    /// template has none of them.
     pub rules: Option<Box<api::PodSpec>>,
 }
 
-/// What a StatefulSet adds to one group.
+/// The members that a StatefulSet asks for in one group.
 #[derive(Clone, Debug)]
 pub(super) struct Wanted {
     pub key: GroupKey,
     pub voters: u32,
     pub arbiters: u32,
-    /// The positions of its pods in the group; none if all are.
+    /// The positions (ordinals counted from 0) of the pods that belong to the group. None if all
+    /// pods of the StatefulSet do.
     pub only: Option<Box<[u32]>>,
 }
 
-/// How a claim of a pod to come is called.
+/// How a StatefulSet names a claim of the pods that it creates.
 #[derive(Clone, Debug, PartialEq)]
 enum ClaimName {
-    /// It is made for each pod, whose name follows.
+    /// The name of a claim template. Each pod gets its own claim, named `TEMPLATE-POD`.
     Template(Str),
-    /// All pods have the same.
+    /// The name of one claim that all pods mount.
     Named(Str),
 }
 
-/// A pod that a StatefulSet asks for, whether it is there or not.
+/// A pod that a StatefulSet asks for, whether the pod exists or not.
 #[derive(Clone, Debug)]
 pub struct Replica<'a> {
     pub name: String,
@@ -72,7 +74,7 @@ pub struct Replica<'a> {
 }
 
 impl Set {
-    /// None without a template.
+    /// Reads a StatefulSet. Returns None if it has no pod template.
     pub fn new(set: &api::StatefulSet) -> Option<Self> {
         let template = set.spec.template.as_ref()?;
         let made = set.spec.volume_claim_templates.iter();
@@ -116,7 +118,7 @@ impl Set {
         })
     }
 
-    /// Whether it asks for the same pods as another.
+    /// Whether both versions of a StatefulSet ask for the same pods.
     pub fn asks_as(&self, other: &Self) -> bool {
         let asked =
             |set: &Self| (set.replicas, set.first, set.restarts_in_turn, set.starts_in_order);
@@ -133,12 +135,12 @@ impl Set {
             && self.terminating == other.terminating
     }
 
-    /// Whether its pods keep data that outlives them.
+    /// Whether the StatefulSet's pods mount any PersistentVolumeClaim.
     pub fn has_claims(&self) -> bool {
         !self.claims.is_empty()
     }
 
-    /// Whether it makes claims of this name for its pods.
+    /// Whether the StatefulSet has a volume claim template with this name.
     pub fn makes_claims(&self, template: &str) -> bool {
         self.claims
             .iter()
@@ -150,7 +152,8 @@ impl Set {
         self.claims.iter().any(|claim| matches!(claim, ClaimName::Named(own) if **own == *name))
     }
 
-    /// The data source in the template of a claim of one of its pods.
+    /// Returns the data source of the claim template from which the claim `claim` of the pod `pod`
+    /// is created.
     pub(super) fn source_of(&self, claim: &str, pod: &str) -> Option<&DataSource> {
         let template = claim.strip_suffix(pod)?.strip_suffix('-')?;
         self.sources.iter().find(|(name, _)| **name == *template).map(|(_, source)| source)
@@ -164,17 +167,19 @@ impl Set {
         })
     }
 
-    /// Whether it asks for the pod with this ordinal.
+    /// Whether the StatefulSet asks for the pod with this ordinal.
     pub fn has_ordinal(&self, ordinal: u32) -> bool {
         ordinal.checked_sub(self.first).is_some_and(|position| position < self.replicas)
     }
 
-    /// The name of the pod at a position, by the name of the StatefulSet.
+    /// Returns the name of the pod at a position, counted from 0. `name` is the name of the
+    /// StatefulSet.
     pub fn pod(&self, name: &str, position: u32) -> String {
         format!("{name}-{}", self.first.saturating_add(position))
     }
 
-    /// Its pods in one group, where they have this rack.
+    /// Returns the pods of this StatefulSet that belong to the group `key`, each with the given
+    /// rack.
     pub fn pods<'a>(
         &'a self,
         name: &'a Str,
@@ -205,7 +210,7 @@ impl NodeNeeds {
 }
 
 impl<'a> Replica<'a> {
-    /// The member of a group that it is or will be.
+    /// Returns the name and the rack that this pod has, or will have, as a voter of a group.
     pub fn member(&self, definition: &Definition) -> ClaimedMember {
         let rack = definition.rack.as_ref().and_then(|key| self.set.labels.get(key));
         let rack = rack.or(self.rack);
@@ -221,7 +226,8 @@ impl<'a> Replica<'a> {
         self.set.claims_of(&self.name)
     }
 
-    /// The claims that have its data: those made for it alone, or all if it has none of its own.
+    /// Returns the claims that hold this pod's data: those created for it alone, or all of its
+    /// claims if there are none of those.
     pub(super) fn data_claims(&self) -> impl Iterator<Item = Str> {
         let is_own = |claim: &Str| claim.ends_with(&self.name);
         let has_own = self.claims().any(|claim| is_own(&claim));

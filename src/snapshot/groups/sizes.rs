@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::api::requests::Usage;
 use crate::snapshot::{NodeIndex, NodeSet, PerNode, PodInfo};
 
-/// What a member takes from its node, besides one pod slot. A missing request has the default by
-/// which kube-scheduler scores.
+/// The resources that a member uses on its node, besides one pod slot. A missing CPU or memory
+/// request is replaced by the default that kube-scheduler uses for scoring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct MemberSize {
     pub milli_cpu: i64,
@@ -22,7 +22,8 @@ pub(super) struct Sizes(BTreeMap<MemberSize, PerNode<u32>>);
 impl MemberSize {
     pub(crate) fn of(pod: &PodInfo) -> Self {
         let Usage { requested, non_zero_milli_cpu, non_zero_memory, .. } = &pod.template.usage;
-        // A sidecar without requests must not make a member larger than the gap that it fits in.
+        // Use the default only if the whole pod requests nothing. Otherwise, a sidecar without
+        // requests would make a member seem too large for a node on which it fits.
         let or_default = |amount: i64, default: i64| if amount > 0 { amount } else { default };
         Self {
             milli_cpu: or_default(requested.milli_cpu, *non_zero_milli_cpu),

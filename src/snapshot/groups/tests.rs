@@ -1,4 +1,4 @@
-//! Tests of replica groups: how large they are to be, and who says so.
+//! Tests of replica groups: their intended size, and where that size comes from.
 
 mod recorded;
 
@@ -32,7 +32,7 @@ fn named(namespace: &str, name: &str) -> api::ObjectMeta {
     api::ObjectMeta { namespace: namespace.into(), name: name.into(), uid, ..Default::default() }
 }
 
-/// Instances of CloudNativePG on a node of their own each.
+/// Returns a cluster with `count` instances of CloudNativePG, each on its own node.
 fn instances(count: u32) -> Snapshot {
     let mut snapshot = Snapshot::default();
     let presets: Vec<Preset> = built_in().unwrap();
@@ -58,11 +58,11 @@ fn a_custom_resource_says_how_large_a_group_is_to_be() {
     assert_eq!(size(&snapshot), (3, SizeSource::CustomResource));
     snapshot.set_custom_resource(&declared_as("default", "pg", 5));
     assert_eq!(size(&snapshot), (5, SizeSource::CustomResource));
-    // It is remembered where groups are found anew.
+    // The custom resource is kept when the groups are recomputed.
     let catalogue = Catalogue::new(&built_in().unwrap()).unwrap();
     snapshot.set_catalogue(Some(catalogue));
     assert_eq!(size(&snapshot), (5, SizeSource::CustomResource));
-    // Nothing is wanted of one that sleeps.
+    // A resource that is scaled to zero gives no size, so the pods are counted instead.
     snapshot.set_custom_resource(&declared_as("default", "pg", 0));
     assert_eq!(size(&snapshot), (2, SizeSource::Ordinals));
 }
@@ -95,7 +95,7 @@ fn a_custom_resource_that_is_deleted_says_nothing_more() {
     let mut snapshot = instances(2);
     let declared = declared_as("default", "pg", 3);
     assert!(snapshot.set_custom_resource(&declared));
-    // A change of its status is none.
+    // An update of only the status is not reported as a change.
     let mut later = declared.clone();
     later.metadata.resource_version = "8".into();
     assert!(!snapshot.set_custom_resource(&later));
@@ -129,7 +129,7 @@ fn pools_that_members_name_say_together_how_large_a_group_is_to_be() {
     snapshot.set_custom_resource(&pool("fast", 3));
     snapshot.place(broker("fast", 0), &"n1".into());
     assert_eq!(size(&snapshot), (3, SizeSource::CustomResource));
-    // What one pool says is not all.
+    // The resource of the second pool is still unknown, so the declared size is not used.
     let slow = broker("slow", 3);
     snapshot.place(slow.clone(), &"n1".into());
     assert_eq!(size(&snapshot), (2, SizeSource::Ordinals));
@@ -182,7 +182,7 @@ fn info(pod: PodBuilder) -> Arc<PodInfo> {
     Arc::new(PodInfo::new(&pod.build()))
 }
 
-/// The members that wait, group by group.
+/// Returns the name of each group's database, with the names of its pending members.
 fn waiting(snapshot: &Snapshot) -> Vec<(String, Vec<String>)> {
     let groups = snapshot.groups().iter().map(|(key, group)| {
         let names = group.waiting.values().map(|pod| pod.key.name.to_string());
@@ -206,25 +206,25 @@ fn members_that_wait_are_known_until_they_are_placed_gone_or_of_another_group() 
     snapshot.set_waiting(&third);
     check(&snapshot, &[("pg", &["pg-2", "pg-3"])]);
     assert_eq!(size(&snapshot), (3, SizeSource::Ordinals));
-    // They are found again where groups are found anew.
+    // Pending members are kept when the groups are recomputed.
     snapshot.set_catalogue(Some(Catalogue::new(&built_in().unwrap()).unwrap()));
     check(&snapshot, &[("pg", &["pg-2", "pg-3"])]);
     snapshot.place(second.clone(), &"n1".into());
     snapshot.unset_waiting(&second);
     check(&snapshot, &[("pg", &["pg-3"])]);
-    // Its labels change while it waits.
+    // The labels of a pod change while it is pending.
     snapshot.unset_waiting(&third);
     let labels = [("cnpg.io/cluster", "other"), ("cnpg.io/podRole", "instance")];
     let moved = info(instance(3).labels(&labels));
     snapshot.set_waiting(&moved);
     check(&snapshot, &[("other", &["pg-3"]), ("pg", &[])]);
-    // Nothing is left of a group whose last member does not wait any more.
+    // A group is removed when its last member stops waiting without getting a node.
     snapshot.unset_waiting(&moved);
     check(&snapshot, &[("pg", &[])]);
 }
 
-/// Members of one group by their StatefulSets, `set-ordinal`, of which an operator may say who is
-/// the primary.
+/// Returns a member of the group `db`. `name` has the form `SET-ORDINAL`, and `role` is the label
+/// with which an operator marks the primary.
 fn server(name: &str, role: Option<&str>) -> Arc<PodInfo> {
     let mut labels = vec![("app", "db")];
     labels.extend(role.map(|role| ("role", role)));
@@ -265,7 +265,7 @@ fn primaries_and_shared_hosts_are_those_of_a_recount_whoever_comes_and_goes() {
         let name = format!("{set}-{}", chance.random_range(0..25));
         let role = [None, None, None, Some("primary"), Some("replica")][chance.random_range(0..5)];
         let server = server(&name, role);
-        // Some 65 of 75 are there, about as many as share hosts.
+        // About 65 of the 75 pods exist at a time, so the group keeps crossing `SHARING_MAX`.
         if chance.random_bool(0.13) {
             snapshot.remove_pod(&server.uid);
         } else {
@@ -306,7 +306,7 @@ fn thousands_of_members_of_one_group_are_taken_in_quickly() {
     };
     let ratio = time(1).div_duration_f64(time(1_000));
     println!("one large group takes {ratio:.1} times as long as many small ones");
-    // Looking at all members with each would make it hundreds.
+    // If each change scanned all members, the ratio would be in the hundreds.
     assert!(ratio < 20.0, "{ratio}");
 }
 

@@ -5,11 +5,12 @@ use super::sets::{Set, Wanted};
 use crate::groups::{Counting, Membership, Rule, Tie};
 use crate::model::{Labels, PodKey, Str};
 
-/// The pods of a larger StatefulSet are not looked at one by one.
+/// The most replicas for which the groups of a StatefulSet are computed pod by pod. In a larger
+/// one, all pods get the groups of the template.
 const DISTINCT_PODS_MAX: u32 = 256;
 
 impl Groups {
-    /// Whether the groups of a StatefulSet's pods may depend on how many it asks for.
+    /// Whether the groups of a StatefulSet's pods may depend on its number of replicas.
     pub(in crate::snapshot) fn reads_replicas(&self, set: &PodKey) -> bool {
         let wanted = self.sets.get(set).into_iter().flat_map(|set| &set.wanted);
         wanted
@@ -29,12 +30,14 @@ impl Groups {
         Some(set.uid)
     }
 
-    /// Takes in what the pods of a missing StatefulSet share with others.
+    /// Records the ties of a missing StatefulSet, such as a Service that it shares with others.
+    /// They are derived from its orphaned pods.
     pub(in crate::snapshot) fn set_ties_of_orphans(&mut self, set: &PodKey, ties: Vec<Tie>) {
         self.families.set_of_orphans(set, ties);
     }
 
-    /// The uids of the StatefulSets that have joined or left a family since the last call.
+    /// Returns the uids of the StatefulSets that have gained or lost sibling StatefulSets since the
+    /// last call.
     pub(in crate::snapshot) fn take_changed_families(&mut self) -> Vec<Str> {
         self.families.take_changed()
     }
@@ -86,7 +89,8 @@ impl Groups {
         self.sets.insert(key, set);
     }
 
-    /// The groups of the pods, each with their positions if these can matter.
+    /// Returns the groups of a StatefulSet's pods. If the pods can be in different groups, each
+    /// group comes with the positions of its pods.
     fn groups_of_set(
         &self,
         key: &PodKey,

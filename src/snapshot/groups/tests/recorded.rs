@@ -1,5 +1,5 @@
-//! Tests of replica groups with objects that operators made: with their own names, and with names
-//! that no preset knows.
+//! Tests of replica groups with objects recorded from real operators. The tests use them as they
+//! are, and renamed so that no preset recognizes them.
 
 use rand::rngs::ChaCha8Rng;
 use rand::seq::SliceRandom;
@@ -20,8 +20,8 @@ fn recorded(name: &str, renamed: &[(&str, &str)]) -> Objects {
     objects(&renamed.iter().fold(text, |text, (old, new)| text.replace(old, new)))
 }
 
-/// The groups that are no helpers or poolers: cluster, how many voters are there and are to be, and
-/// whether the rule is a guess.
+/// Returns all groups except helpers and poolers. Each entry has the name of the database, the
+/// number of placed voters, the intended size, and whether the rule is a guess.
 fn groups(snapshot: &Snapshot) -> Vec<(String, usize, u32, bool)> {
     let groups = snapshot.groups();
     let with_data = groups.iter().filter(|(_, group)| !group.is_entry_point());
@@ -39,7 +39,7 @@ fn snapshot(objects: &Objects) -> Snapshot {
     Snapshot::from_objects(objects, Some(built_in_catalogue()))
 }
 
-/// Checks the groups of a recording by their sizes, with all members there.
+/// Checks that a recording has groups of these sizes, and that none of their members is missing.
 fn check(name: &str, renamed: &[(&str, &str)], cluster: &str, sizes: &[u32]) {
     let found = groups(&snapshot(&recorded(name, renamed)));
     let is_guess = !renamed.is_empty();
@@ -123,7 +123,7 @@ fn a_missing_stateful_set_does_not_make_a_database_smaller() {
 
 #[test]
 fn the_custom_resource_has_the_size_of_each_pool_of_members() {
-    // Of four voters in two node sets, one is missing, and the StatefulSet that wants it.
+    // Two node sets have four voters. Remove one voter, and the StatefulSet that asks for it.
     let mut objects = recorded("elastic-eck", &[]);
     objects.stateful_sets.retain(|set| &*set.metadata.name != "orders-es-master");
     objects.pods.retain(|pod| &*pod.metadata.name != "orders-es-master-1");
@@ -147,7 +147,7 @@ fn groups_do_not_depend_on_the_order_in_which_objects_arrive() {
     let mut chance = ChaCha8Rng::seed_from_u64(13);
     let names = ["altinity-clickhouse", "percona-pg", "psmdb", "rook-osd", "moco"];
     for (name, renamed) in names.iter().flat_map(|name| [(name, false), (name, true)]) {
-        // Nothing but owners tells these groups then.
+        // After this renaming, only the owner references identify the groups.
         let all = [("percona", "acme"), ("altinity", "acme"), ("Cluster", "Acme"), ("moco", "m")];
         let objects = recorded(name, if renamed { &all } else { &[] });
         // Deployments are not watched.
@@ -161,7 +161,7 @@ fn groups_do_not_depend_on_the_order_in_which_objects_arrive() {
             let mut snapshot = Snapshot::default();
             snapshot.set_presets(Some(built_in_catalogue()));
             for change in changes {
-                // Some objects go and come back.
+                // Some StatefulSets are deleted and created again.
                 if let ObjectChange::StatefulSet(Change::Upsert(set)) = &change
                     && chance.random_bool(0.3)
                 {
@@ -207,7 +207,7 @@ fn an_operator_is_recognized_after_its_api_group_and_labels_have_changed() {
     check("search.example.com", "search.example.com", true);
 }
 
-/// Pods of one owner: name, labels, and whether they keep data.
+/// Returns the YAML of pods of one owner, each with a claim. `pods` has their names and labels.
 fn pods(owner: &str, program: &str, pods: &[(&str, &str)]) -> String {
     let pods = pods.iter().map(|(name, labels)| {
         format!(
