@@ -12,9 +12,10 @@ use crate::model::{Labels, PodKey, Str};
 #[derive(Debug, Default)]
 pub(crate) struct AdmissionRules {
     by_namespace: BTreeMap<Str, Vec<AdmissionRule>>,
-    /// By uid. Only the daemon reads them.
+    /// The validating webhooks, admission policies and policy bindings, by uid. Only the daemon
+    /// reads these objects.
     validators: BTreeMap<Str, Validator>,
-    /// The kinds that the daemon cannot list.
+    /// The kinds of admission objects that the daemon cannot list.
     unread: BTreeSet<Str>,
     enforced_since: BTreeMap<Str, Timestamp>,
     /// Whether the API server is asked with a dry run before each eviction.
@@ -30,17 +31,20 @@ impl AdmissionRules {
         !self.unread.is_empty()
     }
 
-    /// Whether a change of the object with this uid can allow pods in any namespace.
+    /// Whether a change to the object with this uid can affect the admission of pods in every
+    /// namespace, and not only in one.
     pub(crate) fn is_for_all(&self, uid: &str) -> bool {
         uid == UNREAD || self.validators.contains_key(uid)
     }
 
-    /// A time after which the namespace has not changed its level of Pod Security.
+    /// Returns a time since which the Pod Security level of the namespace has not changed, if
+    /// known.
     pub(crate) fn enforced_since(&self, namespace: &str) -> Option<Timestamp> {
         self.enforced_since.get(namespace).copied()
     }
 
-    /// Whether a webhook or a policy judges a pod with these labels, and did not at `passed`.
+    /// Whether a validating webhook or admission policy applies to a pod with these labels, and may
+    /// not have applied yet at the time `passed`. A policy applies only if it has a binding.
     pub(crate) fn has_new_validator(
         &self,
         namespace: &Labels,
@@ -56,7 +60,8 @@ impl AdmissionRules {
         })
     }
 
-    /// An empty rule does not show its kind, so it replaces only the object with its uid.
+    /// Adds a rule, and replaces the old rule of the same name and kind. The kind of an empty rule
+    /// is unknown, so an empty rule replaces only the rule with the same uid.
     pub(super) fn add(&mut self, new: AdmissionRule) {
         let ObjectMeta { namespace, name, uid, .. } = &new.metadata;
         let rules = self.by_namespace.entry(namespace.clone()).or_default();
@@ -67,7 +72,8 @@ impl AdmissionRules {
         rules.push(new);
     }
 
-    /// Returns false for a custom resource that says nothing about admission.
+    /// Stores an object that affects admission. Returns false, and stores nothing, for any other
+    /// custom resource.
     pub(super) fn set(&mut self, resource: &CustomResource) -> bool {
         if resource.group.is_empty() && resource.kind == UNREAD {
             self.unread.insert(resource.metadata.name.clone());

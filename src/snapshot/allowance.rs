@@ -1,4 +1,4 @@
-//! The rules of the Eviction API: which pods one PodDisruptionBudget lets go.
+//! The rules by which the Eviction API decides whether a PodDisruptionBudget allows an eviction.
 
 use std::collections::BTreeMap;
 
@@ -15,14 +15,16 @@ pub(crate) struct Allowance {
     desired: u32,
     /// Evictions that the API server has granted, but that `healthy` does not show yet.
     granted: u32,
-    /// The controller has failed, or has not processed the latest spec.
+    /// Whether the disruption controller has failed, or has not processed the latest spec. The
+    /// budget then allows no disruptions.
     is_frozen: bool,
     always_evicts_unhealthy: bool,
 }
 
 impl Allowance {
-    /// Reads the status of the budget, or computes it if there is none. Budgets and pods are
-    /// listed at different times, so the one that shows fewer healthy pods counts.
+    /// Reads the counters from the status of the budget, or computes them if it has no status.
+    /// Budgets and pods are listed at different times. If they disagree on the number of healthy
+    /// pods, the lower number is used.
     pub(crate) fn new(
         budget: &PodDisruptionBudget,
         selector: &Selector,
@@ -65,7 +67,8 @@ impl Allowance {
         pod.terminal || pod.terminating || (pod.starting && !pod.node_name.is_empty())
     }
 
-    /// Whether a pod on a node counts as healthy. One without conditions, as in a manifest, does.
+    /// Whether a pod on a node is healthy for a budget. A pod without conditions, such as a pod
+    /// from a manifest, is healthy.
     pub(crate) fn is_healthy(pod: &PodInfo) -> bool {
         !Self::is_exempt(pod) && !pod.unready
     }
@@ -78,7 +81,8 @@ impl Allowance {
         self.healthy.saturating_sub(self.desired).saturating_sub(self.granted)
     }
 
-    /// Whether the API server evicts a pod that has only this budget.
+    /// Whether the API server would allow the eviction of the pod, if this is the pod's only
+    /// budget.
     pub(crate) fn admits(&self, pod: &PodInfo) -> bool {
         let is_met = self.desired > 0 && self.healthy >= self.desired;
         Self::is_exempt(pod)
@@ -86,12 +90,12 @@ impl Allowance {
             || self.disruptions() > 0
     }
 
-    /// Counts a pod that arrives on a node.
+    /// Updates the number of healthy pods for a pod that arrives on a node.
     pub(crate) fn add(&mut self, pod: &PodInfo) {
         self.healthy = self.healthy.saturating_add(Self::is_healthy(pod).into());
     }
 
-    /// Counts a pod that leaves its node.
+    /// Updates the number of healthy pods for a pod that leaves its node.
     pub(crate) fn remove(&mut self, pod: &PodInfo) {
         self.healthy = self.healthy.saturating_sub(Self::is_healthy(pod).into());
     }
@@ -124,9 +128,9 @@ fn scale<'a>(pods: impl Iterator<Item = &'a PodInfo>, snapshot: &Snapshot) -> u3
         let Some(owner) = &pod.template.owner else { continue };
         let replicas = by_owner.entry((&owner.kind, &owner.name)).or_default();
         match &*owner.kind {
-            // These have no scale subresource, so the disruption controller fails.
+            // These kinds have no scale subresource, so the disruption controller fails.
             "DaemonSet" | "Job" | "Node" => return 0,
-            // Its replacement exists already.
+            // The ReplicaSet has already replaced a terminating pod, so the pod is not counted.
             "ReplicaSet" if pod.terminating => {}
             "StatefulSet" => {
                 let set = PodKey::new(pod.key.namespace.clone(), owner.name.clone());

@@ -1,5 +1,5 @@
-//! The one way into a snapshot: what a watch, a dump, a recording or a simulation says of an
-//! object.
+//! Applies changes of Kubernetes objects to a snapshot. Watches, dumps, recordings and simulations
+//! all use this code.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,22 +17,25 @@ use crate::groups::{Catalogue, Roles};
 use crate::model::{PodKey, Str};
 use crate::planted::{Bug, planted};
 
-/// What a change has changed, for those who wait for it.
+/// The part of the snapshot that [`Snapshot::apply`] has changed. The scheduler uses it to decide
+/// which pending pods to retry.
 #[derive(Debug)]
 pub enum Applied {
-    /// Nothing that decisions read.
+    /// Nothing has changed that the caller has to react to.
     Nothing,
-    /// A node came, changed or is gone.
+    /// A node was added, changed or deleted.
     Node {
         old: Option<Arc<NodeInfo>>,
         new: Option<NodeInfo>,
     },
     Namespace,
-    /// The spec of a PodGroup.
+    /// The spec of this PodGroup has changed.
     PodGroup(PodKey),
-    /// A Service or a controller of pods, or the size that somebody wants for a database.
+    /// A Service or a controller of pods has changed, or a custom resource that declares a
+    /// database.
     Owner,
-    /// Groups are found by other rules now: see [`Snapshot::find_groups`].
+    /// The rules that assign pods to groups have changed. Call [`Snapshot::find_groups`] to apply
+    /// them.
     Policy,
     Claim(Replaced<ClaimInfo>),
     Volume(Replaced<VolumeInfo>),
@@ -40,15 +43,16 @@ pub enum Applied {
     Driver(Replaced<DriverInfo>),
     NodeDrivers(Replaced<NodeDrivers>),
     Capacity {
-        /// None if it says what it said before, or is gone.
+        /// The old and the new CSIStorageCapacity. None if the object is unchanged or deleted.
         replaced: Option<Replaced<CapacityInfo>>,
-        /// The driver may know by now of volumes that counted beside what it had reported.
+        /// Whether Quorate was subtracting new volumes from the reported capacity. The driver's
+        /// latest report may include these volumes.
         settles_promises: bool,
     },
     Detached(AttachmentInfo),
 }
 
-/// An object that came or changed.
+/// The old and the new version of an object. `old` is None if the object was just created.
 #[derive(Debug)]
 pub struct Replaced<T> {
     pub old: Option<Arc<T>>,
@@ -56,11 +60,12 @@ pub struct Replaced<T> {
 }
 
 impl Snapshot {
-    /// A cluster from the objects of a dump, with its replica groups where there is a catalogue.
+    /// Builds a snapshot from the objects of a dump. If `presets` is given, it also assigns the
+    /// pods to replica groups.
     pub fn from_objects(objects: &Objects, presets: Option<Catalogue>) -> Self {
         let mut snapshot =
             Self { time: objects.time(), gaps: objects.gaps.clone(), ..Self::default() };
-        // No watch shows them, so that they are known from files alone.
+        // Deployments and PriorityClasses are not watched, so they are known only from files.
         objects.deployments.iter().for_each(|owner| snapshot.set_controller(&owner.metadata));
         snapshot.priority_classes.clone_from(&objects.priority_classes);
         objects.admission_rules.iter().for_each(|rule| snapshot.admission.add(rule.clone()));
@@ -71,9 +76,10 @@ impl Snapshot {
         snapshot
     }
 
-    /// Takes in a change of one object.
+    /// Applies the change of one object to the snapshot.
     ///
-    /// A scheduler hands its pods to the cache instead, which knows where it has put them.
+    /// The scheduler passes changes of pods to its cache instead, because the cache knows on which
+    /// nodes the scheduler has put them.
     pub fn apply(&mut self, change: ObjectChange) -> Applied {
         match change {
             ObjectChange::Pod(change) => self.apply_pod(change),
@@ -107,7 +113,8 @@ impl Snapshot {
         Applied::Nothing
     }
 
-    /// Pods that have ended hold nothing.
+    /// Applies the change of a pod. A pod that has succeeded or failed uses no resources, and is
+    /// dropped.
     fn apply_pod(&mut self, change: Change<api::Pod>) {
         let (pod, held) = match change {
             Change::Upsert(pod) => (Arc::new(PodInfo::of_object(&pod)), HeldRoom::of(&pod)),
@@ -166,13 +173,15 @@ impl Snapshot {
         }
     }
 
-    /// Takes in who controls an object that may own pods: nobody, once the object is deleted.
+    /// Records the controller of an object that may own pods, and regroups the affected pods. For a
+    /// deleted object, pass metadata without a controller.
     pub fn set_controller(&mut self, object: &api::ObjectMeta) {
         let owners = self.groups.set_controller(object);
         self.regroup(&object.namespace, owners);
     }
 
-    /// Finds the groups of the StatefulSets with these uids again, and of the pods of all of them.
+    /// Recomputes the groups of the StatefulSets with these uids, and the groups of all pods whose
+    /// owner has one of the uids.
     pub(super) fn regroup(&mut self, namespace: &Str, owners: Vec<Str>) {
         if owners.is_empty() || self.groups.catalogue().is_none() {
             return;
@@ -183,7 +192,7 @@ impl Snapshot {
         owners.for_each(|owner| self.regroup_pods(namespace, owner));
     }
 
-    /// Finds the groups of the pods of one owner again.
+    /// Recomputes the groups of all pods of one owner.
     pub(super) fn regroup_pods(&mut self, namespace: &Str, owner: Str) {
         let labels = self.namespace_labels(namespace);
         for placed in self.pods.owned_by(&owner) {
@@ -197,7 +206,7 @@ impl Snapshot {
         }
     }
 
-    /// An object that may own pods is deleted.
+    /// Forgets the controller of a deleted object that may have owned pods.
     pub(super) fn remove_controller(&mut self, namespace: &Str, uid: &Str) {
         self.set_controller(&api::ObjectMeta {
             namespace: namespace.clone(),
@@ -206,10 +215,10 @@ impl Snapshot {
         });
     }
 
-    /// Takes in an object that may say how large a replica group is to be. Returns whether it says
-    /// anything new.
+    /// Adds or updates a custom resource. It may declare a database, a node pool or an admission
+    /// rule. Returns whether the change can matter to pending pods.
     pub fn set_custom_resource(&mut self, resource: &api::CustomResource) -> bool {
-        // No pending pod waits for a quota: it has been admitted.
+        // Admission rules, such as quotas, do not affect pending pods, which are already admitted.
         if self.admission.set(resource) {
             return false;
         }
@@ -226,7 +235,8 @@ impl Snapshot {
         is_new
     }
 
-    /// Forgets such an object. Returns whether it was known.
+    /// Forgets a deleted custom resource. Returns whether the snapshot had it as a node pool or as
+    /// the declaration of a database.
     pub fn remove_custom_resource(&mut self, key: &PodKey, uid: &Str) -> bool {
         self.admission.remove(key, uid);
         if self.node_pools.remove(&(key.name.clone(), uid.clone())) {
@@ -236,7 +246,8 @@ impl Snapshot {
         self.groups.remove_custom_resource(key, uid)
     }
 
-    /// Services and controllers of pods change all the time, and mostly in their status.
+    /// Applies the change of a Service, a controller or a custom resource. Most of their frequent
+    /// updates change only the status, and return `Applied::Nothing`.
     fn apply_owner(&mut self, change: ObjectChange) -> Applied {
         let has_changed = match change {
             ObjectChange::Service(change) => {
@@ -264,8 +275,9 @@ impl Snapshot {
         if has_changed { Applied::Owner } else { Applied::Nothing }
     }
 
-    /// Deletions free nothing by themselves but attachments: a pod that waits for a claim or a
-    /// volume waits for one that comes or changes.
+    /// Applies the change of a storage object. Deleting a VolumeAttachment can help a pending pod,
+    /// because it frees an attachment slot. Other deletions cannot: a pod that waits for a claim or
+    /// a volume needs one to be created or changed.
     fn apply_storage(&mut self, change: ObjectChange) -> Applied {
         if matches!(change, ObjectChange::CsiNode(_)) {
             self.topology.get_mut().without_driver.clear();
@@ -346,7 +358,8 @@ impl Snapshot {
 }
 
 impl PodInfo {
-    /// A pod of a dump. Those of manifests have no uid, so their name takes its place.
+    /// Converts a pod from a dump. A pod from a manifest has no uid, so its namespace and name are
+    /// used as the uid.
     pub fn of_object(pod: &api::Pod) -> Self {
         let mut info = Self::new(pod);
         if info.uid.is_empty() {
@@ -375,7 +388,7 @@ fn replaced<T: PartialEq>(
     applied(Replaced { old, new })
 }
 
-/// Keeps one map of selectors up to date. Returns whether it has changed.
+/// Applies the change of an object to a map of selectors. Returns whether the map has changed.
 fn set<T: Object, S: PartialEq>(
     selectors: &mut BTreeMap<PodKey, S>,
     change: Change<T>,

@@ -12,16 +12,17 @@ use crate::model::{PodKey, Selector, Str};
 #[derive(Debug, Default)]
 pub struct Budgets {
     by_key: BTreeMap<PodKey, Budget>,
-    /// The keys, and their positions by the labels of pods. Built on first use.
+    /// The keys of all budgets, and an index from pod labels to positions in that list. Both are
+    /// built on first use.
     index: OnceLock<(Vec<PodKey>, PodIndex)>,
 }
 
 /// One budget.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Budget {
-    /// None for a budget that selects no pod.
+    /// The compiled selector. None if it is missing or invalid, so that the budget selects no pod.
     selector: Option<Selector>,
-    /// Of its metadata, only the namespace and the generation are kept.
+    /// The PodDisruptionBudget. Of its metadata, only the namespace and the generation are kept.
     object: PodDisruptionBudget,
 }
 
@@ -52,7 +53,7 @@ impl Budgets {
         let mut evicted: BTreeMap<&PodKey, u32> = BTreeMap::new();
         let breaks_one = |pod: &Arc<PodInfo>| {
             let mut is_broken = false;
-            // Each budget counts the pod, also after one that is broken.
+            // Count the eviction against every budget of the pod, even if one is already broken.
             for (key, budget) in self.of_namespace(&pod.key.namespace) {
                 if budget.covers(pod, is_1_38) {
                     let count = evicted.entry(key).or_default();
@@ -65,8 +66,8 @@ impl Budgets {
         pods.iter().map(breaks_one).collect()
     }
 
-    /// The budget for which the Eviction API would refuse this pod in the view. It refuses a pod
-    /// with several budgets whatever they allow; the first of them is returned.
+    /// Returns the budget because of which the Eviction API would refuse to evict the pod in this
+    /// view. The API always refuses a pod that has several budgets; then the first one is returned.
     pub fn refusing(&self, view: &View<'_>, pod: &PodInfo) -> Option<PodKey> {
         let has_node = !pod.node_name.is_empty()
             || view.snapshot().node_of(&pod.uid).is_some()
@@ -89,7 +90,7 @@ impl Budgets {
         (budgets.len() > 1 || !allowance.admits(pod)).then(|| PodKey::clone(key))
     }
 
-    /// Whether the budget that refuses the eviction of a pod also counts the `missing` one.
+    /// Whether a budget refuses the eviction of `pod`, and the same budget also selects `missing`.
     pub(crate) fn holds_back(&self, view: &View<'_>, pod: &PodInfo, missing: &PodInfo) -> bool {
         let budget = self.refusing(view, pod).and_then(|key| self.get(&key));
         budget.is_some_and(|budget| budget.selects(missing))
@@ -133,8 +134,8 @@ impl Budget {
             && self.selector.as_ref().is_some_and(|selector| selector.matches(&pod.labels))
     }
 
-    /// Whether preemption counts the eviction of a pod. Unlike the Eviction API, kube-scheduler
-    /// ignores empty selectors and pods without labels before 1.38.
+    /// Whether preemption counts the eviction of a pod against this budget. Before 1.38,
+    /// kube-scheduler ignores empty selectors and pods without labels, unlike the Eviction API.
     fn covers(&self, pod: &PodInfo, is_1_38: bool) -> bool {
         let is_empty =
             pod.labels.is_empty() || self.selector.as_ref().is_some_and(Selector::is_everything);

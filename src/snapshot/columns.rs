@@ -17,7 +17,8 @@ impl ResourceId {
     pub const EPHEMERAL_STORAGE: Self = Self(2);
 }
 
-/// What nodes offer and what their pods take. CPU is in milli, everything else in units.
+/// The allocatable and the requested resources of all nodes. CPU is in millicores, and all other
+/// resources are in whole units.
 #[derive(Clone, Debug)]
 pub struct Columns {
     scalars: BTreeMap<Str, ResourceId>,
@@ -48,8 +49,8 @@ impl Default for Columns {
 }
 
 impl Columns {
-    /// The column of a resource; none if no node offers it. What pods ask for of such a resource is
-    /// not counted: there is none of it, whoever asks.
+    /// Returns the column of a resource, or None if no node has ever offered it. Requests for such
+    /// a resource are not summed, because no pod can get any of it anyway.
     pub fn resource(&self, name: &str) -> Option<ResourceId> {
         match name {
             CPU => Some(ResourceId::CPU),
@@ -89,7 +90,7 @@ impl Columns {
         &self.free
     }
 
-    /// Makes room for `nodes` nodes.
+    /// Extends all columns to at least `nodes` entries.
     pub(super) fn grow(&mut self, nodes: usize) {
         self.nodes = self.nodes.max(nodes);
         let nodes = self.nodes;
@@ -104,7 +105,7 @@ impl Columns {
         self.free.iter_mut().for_each(|column| column.resize(nodes, 0.0));
     }
 
-    /// Writes what a node offers.
+    /// Sets the allocatable resources and the pod limit of a node.
     pub(super) fn set_allocatable(&mut self, node: NodeIndex, offered: &Resources, pods: i64) {
         let node = node.index();
         self.pods_allocatable[node] = pods;
@@ -112,7 +113,7 @@ impl Columns {
             column[node] = 0;
         }
         for (name, amount) in &offered.scalar {
-            // Of a resource that nobody knows, nothing is not worth a column.
+            // An unknown resource with the amount 0 does not need a column.
             if *amount != 0 {
                 self.make_scalar(name);
             }
@@ -123,12 +124,12 @@ impl Columns {
         self.update_free(node);
     }
 
-    /// How many resources there are. A new one comes after all others.
+    /// The number of resources that have a column. A new resource gets the next position.
     pub(super) fn resources_len(&self) -> usize {
         self.requested.len()
     }
 
-    /// Adds what a pod takes of the resources from the one at `first` on, as [`Self::add`] does.
+    /// Like [`Self::add`], but only for the resources whose position is `first` or higher.
     pub(super) fn add_from(&mut self, first: usize, node: NodeIndex, usage: &Usage) -> bool {
         let mut exact = true;
         for (resource, amount) in self.amounts(&usage.requested) {
@@ -142,18 +143,18 @@ impl Columns {
         exact
     }
 
-    /// Adds what a pod takes. False if a sum left the range of an i64 and stands at its limit:
-    /// then nothing can be taken off it again, and the node has to be summed anew.
+    /// Adds the usage of a pod to the sums of its node. Returns false if a sum overflowed and was
+    /// capped. Subtracting from that sum would be wrong, so the node must then be summed again.
     pub(super) fn add(&mut self, node: NodeIndex, usage: &Usage) -> bool {
         self.apply(node, usage, i64::checked_add, i64::MAX, 1)
     }
 
-    /// Takes off what a pod took.
+    /// Subtracts the usage of a pod from the sums of its node. Returns false if a sum overflowed.
     pub(super) fn subtract(&mut self, node: NodeIndex, usage: &Usage) -> bool {
         self.apply(node, usage, i64::checked_sub, i64::MIN, -1)
     }
 
-    /// Forgets what the pods of a node take.
+    /// Resets the requested resources and the pod count of a node to zero.
     pub(super) fn clear_requested(&mut self, node: NodeIndex) {
         let node = node.index();
         let sums = [&mut self.pods, &mut self.non_zero_milli_cpu, &mut self.non_zero_memory];
@@ -196,7 +197,7 @@ impl Columns {
         exact
     }
 
-    /// The amounts by column.
+    /// Pairs each amount with the column of its resource. Resources without a column are skipped.
     fn amounts(&self, resources: &Resources) -> Vec<(ResourceId, i64)> {
         let mut amounts = vec![
             (ResourceId::CPU, resources.milli_cpu),
@@ -219,7 +220,8 @@ impl Columns {
     }
 }
 
-/// A column with changes of an overlay on top.
+/// Returns the column with the per-node changes of an overlay added. It is copied only if there are
+/// changes.
 pub(super) fn patched<'a>(column: &'a [i64], changes: &[(NodeIndex, i64)]) -> Cow<'a, [i64]> {
     if changes.is_empty() {
         return Cow::Borrowed(column);
@@ -265,7 +267,7 @@ mod tests {
         assert_eq!(requested(&cluster, "a.b/none"), None);
         cluster.remove_pod(&pod("a").build().metadata.uid);
         assert_eq!(requested(&cluster, "a.b/gpu"), Some(4));
-        // Once counted it stays, offered or not.
+        // The resource keeps its column, even when no node offers it any more.
         set_node(&mut cluster, node("n"));
         place(&mut cluster, pod("c").requests(&[("a.b/gpu", "1")]));
         assert_eq!(requested(&cluster, "a.b/gpu"), Some(5));

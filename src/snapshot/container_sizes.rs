@@ -6,14 +6,15 @@ use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, Quantity, Str};
 
 /// The resources whose limit can differ from their request.
 pub(crate) const SIZED: [&str; 3] = [CPU, MEMORY, EPHEMERAL_STORAGE];
-/// Their sizes take 16 KiB, which is the limit for each part of a pod in `api::size`.
+/// The most containers of a pod whose sizes are kept. So many take 16 KiB, which is the limit for
+/// each part of a pod in `api::size`.
 const CONTAINERS_MAX: usize = 128;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct ContainerSize {
     pub name: Str,
     pub role: ContainerRole,
-    /// In the order of [`SIZED`].
+    /// The request and the limit for each resource, in the order of [`SIZED`].
     pub bounds: [Bounds; 3],
 }
 
@@ -23,27 +24,28 @@ pub(crate) enum ContainerRole {
     Init,
     /// An init container that keeps running.
     Sidecar,
-    /// Stands for `spec.resources`.
+    /// Not a container: the pod-level resources in `spec.resources`.
     WholePod,
-    /// Stands for `spec.overhead`.
+    /// Not a container: the pod overhead in `spec.overhead`.
     Overhead,
 }
 
-/// Amounts of one resource, as [`amount`] gives them.
+/// The request and the limit for one resource, in the units of [`amount`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Bounds {
     pub request: Option<i64>,
     pub limit: Option<i64>,
 }
 
-/// CPU counts in thousandths, and all else in units.
+/// Converts a quantity to an integer: millicores for CPU, and whole units for other resources.
 pub(crate) fn amount(resource: &str, quantity: &Quantity) -> i64 {
     if resource == CPU { quantity.milli_value() } else { quantity.value() }
 }
 
 impl ContainerSize {
-    /// The containers in the order in which they start, and then the entries for the whole pod.
-    /// Empty if there are too many.
+    /// Returns the sizes of the containers in the order in which they start, followed by the
+    /// entries for the whole pod. The list is empty if the pod has more than `CONTAINERS_MAX`
+    /// containers.
     pub(super) fn all(spec: &PodSpec) -> Box<[Self]> {
         if spec.containers.len() + spec.init_containers.len() > CONTAINERS_MAX {
             return Box::default();
@@ -83,7 +85,8 @@ impl ContainerSize {
         !matches!(self.role, ContainerRole::WholePod | ContainerRole::Overhead)
     }
 
-    /// The most that a pod needs at any time. None if no container states an amount.
+    /// Returns the peak amount that the pod needs at any time, where `of` gives the amount of each
+    /// container. Returns None if no container states an amount.
     pub(crate) fn total(all: &[Self], of: impl Fn(&Self) -> Option<i64>) -> Option<i64> {
         let mut running = 0_i64;
         let mut peak = None;

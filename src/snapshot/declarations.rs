@@ -1,4 +1,4 @@
-//! What custom resources say of the sizes of groups.
+//! Reads the sizes and the quorum rules of groups from the custom resources of operators.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,8 @@ use crate::model::{Labels, PodKey, Str};
 /// With this switch of CloudNativePG, a failover needs a replica that has all confirmed writes.
 const FAILOVER_QUORUM: &str = "spec.postgresql.synchronous.failoverQuorum";
 
-/// The custom resources of a cluster by their names, which objects of several kinds may share.
+/// The custom resources of a cluster, by namespace and name. Objects of different kinds can have
+/// the same name, so each entry is a list.
 #[derive(Debug, Default)]
 pub(super) struct Declarations(BTreeMap<PodKey, Vec<CustomResource>>);
 
@@ -25,13 +26,15 @@ pub(super) struct Settings {
     pub counting: Option<Counting>,
     pub apart_by: Option<Str>,
     pub facts: Vec<Fact>,
-    /// What is still assumed if the object has the number of copies.
+    /// What is known or assumed about the copies of the data, given the custom resource. It
+    /// replaces the default assumption for this kind of database.
     pub copies: Option<Fact>,
     /// Why the rule may be wrong for this database, as a clause.
     pub doubt: Option<Str>,
-    /// Other resources declare more members of the same database.
+    /// Whether other custom resources declare more members of the same database.
     pub is_partial: bool,
-    /// Only pools tell the rule, so the preset's rule and racks prove nothing.
+    /// Whether the rule comes only from the settings of Ceph's pools. The rule and the racks in the
+    /// preset then prove nothing.
     pub is_of_pools: bool,
 }
 
@@ -62,7 +65,8 @@ impl Settings {
         self.copies = self.facts.first().cloned();
     }
 
-    /// A rule of a policy comes first.
+    /// Adds the number of copies, their topology label and any doubt that the custom resource
+    /// shows. If a policy states the rule, the custom resource does not override it.
     fn add_reading(&mut self, reading: Reading<'_>, base: &Definition) {
         const SOURCE: &str = "the custom resource";
         let is_open = !base.is_rule_of_policy;
@@ -83,7 +87,8 @@ impl Settings {
         }
     }
 
-    /// The weakest pool of a Ceph cluster gives the rule of its OSDs.
+    /// Sets the rule for the OSDs of a Ceph cluster from the pool that tolerates the fewest
+    /// failures.
     fn add_pools(&mut self, readings: &[Reading<'_>]) {
         self.is_of_pools = true;
         let pools: Vec<Pool> = readings.iter().flat_map(|reading| reading.ceph_pools()).collect();
@@ -112,7 +117,7 @@ impl Settings {
             self.facts.push(Fact::read(format!("copies are kept apart by {label}"), path));
         }
 
-        // A rule of a policy comes first.
+        // If a policy states the rule, the custom resource does not override it.
         let is_open = !base.is_rule_of_policy;
         let Rule::Copies { factor, needed } = base.rule else { return };
         let mut read = |path: &Str, what: &str| {
@@ -130,7 +135,8 @@ impl Settings {
 }
 
 impl Declarations {
-    /// Takes in an object. Returns whether it says anything new: most changes are of a status.
+    /// Adds or updates a custom resource. Returns whether the stored fields have changed. Most
+    /// updates change only the status, which is not stored.
     pub(super) fn set(&mut self, resource: &CustomResource) -> bool {
         let CustomResource { group, kind, metadata, spec } = resource.clone();
         let ObjectMeta { uid, generation, labels, annotations, deletion_timestamp, .. } = metadata;
@@ -153,8 +159,8 @@ impl Declarations {
         true
     }
 
-    /// Forgets an object, which its uid tells from namesakes of other kinds. Returns whether it was
-    /// known.
+    /// Forgets a custom resource, and returns whether it was known. The uid distinguishes it from
+    /// objects of other kinds with the same name.
     pub(super) fn remove(&mut self, key: &PodKey, uid: &str) -> bool {
         let Some(namesakes) = self.0.get_mut(key) else {
             return false;
@@ -172,14 +178,15 @@ impl Declarations {
         self.0.get(key).map_or(&[], Vec::as_slice)
     }
 
-    /// Whether an object has something in the field at this path.
+    /// Whether the custom resource with this name, API group and kind has a value at `path`.
     pub(super) fn has_field(&self, key: &PodKey, group: &str, kind: &str, path: &str) -> bool {
         let namesakes = self.0.get(key).into_iter().flatten();
         let mut found = namesakes.filter(|one| *one.group == *group && *one.kind == *kind);
         found.any(|one| one.has_field(path))
     }
 
-    /// Whether a switch is on in any of the objects of these names.
+    /// Whether the switch at `path` is on in any custom resource of this kind that has one of the
+    /// `names`.
     pub(super) fn is_on(
         &self,
         namespace: &Str,
@@ -192,7 +199,8 @@ impl Declarations {
         namesakes.filter(|one| resource.is_of(one)).any(|one| one.is_on(path))
     }
 
-    /// What the objects with the name of a group's database say about its rule.
+    /// Reads the settings for a group's rule from the custom resources that are named like its
+    /// database. Returns None if they say nothing about the rule.
     pub(super) fn settings(&self, key: &GroupKey, definition: &Definition) -> Option<Settings> {
         let object = |kind: &ResourceKind| {
             let namesakes = self.named(&PodKey::new(key.namespace.clone(), key.cluster.clone()));
@@ -223,7 +231,8 @@ impl Declarations {
         (!settings.facts.is_empty() || settings.doubt.is_some()).then_some(settings)
     }
 
-    /// Takes the vote from a member if its operator does.
+    /// Marks the memberships of a pod as non-voting if the custom resource of its database gives no
+    /// vote to pods with these labels.
     pub(super) fn withhold_votes(&self, memberships: &mut [Membership], labels: &Labels) {
         for membership in memberships.iter_mut().filter(|it| it.definition.voters.is_some()) {
             let reading = self.reading(&membership.key);
@@ -239,8 +248,9 @@ impl Declarations {
         namesakes.iter().find_map(|object| Reading::of(&object.spec, &key.preset))
     }
 
-    /// How many voters the objects of these names ask for together, in a group whose members have
-    /// these values for labels; none unless all of them say it, or where they want none.
+    /// Returns the total number of voters that the custom resources with these names ask for.
+    /// `values` gives the members' values for a label, which a field path can refer to. Returns
+    /// None if one of the resources or its size is missing, or if the sum is 0.
     pub(super) fn size(
         &self,
         namespace: &Str,

@@ -4,11 +4,12 @@ use super::volumes::{ClaimInfo, VolumeSource};
 use super::{NodeIndex, NodeSet, Snapshot};
 use crate::model::Str;
 
-/// The most drivers for which the answer is kept.
+/// The most CSI drivers for which the result of `nodes_without_driver` is cached.
 const DRIVERS_MAX: usize = 64;
 
 impl Snapshot {
-    /// How many more volumes each node takes, by its index. Infinite if it has no limit.
+    /// Returns how many more volumes each node can attach, by node index. The number is infinite
+    /// for a node without a limit.
     pub(crate) fn attachments_left(&self) -> Vec<f32> {
         let left =
             |name: &str| self.volumes.headroom(name).map_or(f32::INFINITY, |left| left as f32);
@@ -31,8 +32,8 @@ impl Snapshot {
         column.clone()
     }
 
-    /// The CSI driver that the volume of a claim needs, if the node lacks it. No filter checks this
-    /// for a volume that exists already.
+    /// Returns the CSI driver that the volume of a claim needs, if the node lacks that driver. No
+    /// filter checks the driver for a volume that exists already.
     pub(crate) fn missing_driver(&self, claim: &ClaimInfo, node: NodeIndex) -> Option<&Str> {
         let VolumeSource::Csi { driver, .. } = &self.volumes.volume(&claim.volume)?.source else {
             return None;
@@ -40,7 +41,8 @@ impl Snapshot {
         self.nodes_without_driver(driver).contains(node).then_some(driver)
     }
 
-    /// Empty if no node has the driver: a provisioner may need none, or a dump lack CSINodes.
+    /// Returns the nodes on which a CSI driver has not registered. If no node has the driver, the
+    /// set is empty: the provisioner may need no driver on nodes, or a dump may lack the CSINodes.
     pub(crate) fn nodes_without_driver(&self, driver: &Str) -> NodeSet {
         let mut cache = self.topology.borrow_mut();
         if let Some(nodes) = cache.without_driver.get(driver) {

@@ -13,23 +13,24 @@ use crate::model::{Instant, Str};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Extenders {
     pub configured: Vec<Extender>,
-    /// The `schedulerName`s to which they apply.
+    /// The `schedulerName`s of the profiles that call the extenders.
     profiles: BTreeSet<Str>,
-    /// By the uid of the pending pod. Only the leader has any.
+    /// The latest answer for each pending pod, by its uid. Only the leader has answers.
     pub answers: FxHashMap<Str, ExtenderAnswer>,
-    /// The uid of the pod whose attempt runs now. It may use only accepted nodes. Between attempts,
-    /// only refusals count, or a pod would lose its hold on a node about which nobody has asked.
+    /// The uid of the pod that is being scheduled right now. This pod may use only the nodes that
+    /// the extenders have accepted. Between attempts, a pod may use any node that they have not
+    /// refused. Otherwise it would lose its hold on a node about which they were never asked.
     pub deciding: Option<Str>,
 }
 
-/// What all extenders of a pod have said together.
+/// The combined answer of all extenders that were asked about one pod.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ExtenderAnswer {
-    /// The nodes that all have accepted, each with its weighted score.
+    /// The nodes that all extenders have accepted, each with its weighted score.
     pub(crate) accepted: BTreeMap<Str, i64>,
-    /// The other nodes of the question, by the reason.
+    /// The nodes that an extender has refused, grouped by the reason.
     pub(crate) refused: BTreeMap<Str, Vec<Str>>,
-    /// The errors that do not keep the pod pending.
+    /// The errors of extenders that were skipped. These errors do not keep the pod pending.
     pub(crate) skipped: Vec<Str>,
     /// When the scheduler got the answer.
     #[serde(skip)]
@@ -60,8 +61,8 @@ impl Extenders {
         needed
     }
 
-    /// Whether the next node of a pod depends on an extender. Without a configuration, a command
-    /// knows this from the mark that the daemon has left on the pod.
+    /// Whether scheduling the pod again would involve an extender. A command that has no scheduler
+    /// configuration learns this from an annotation that the daemon has put on the pod.
     pub(crate) fn have_a_say(&self, pod: &PodInfo) -> bool {
         pod.template.mobility.needs_extender || !self.needed_by(pod).is_empty()
     }
@@ -71,7 +72,8 @@ impl Extenders {
     }
 }
 
-/// Whether a resource is among the requests or limits of a pod. A bound pod has only their sum.
+/// Whether the requests or limits of a pod name a resource. For a bound pod, only the total
+/// requests are known.
 fn names(pod: &PodInfo, resource: &str) -> bool {
     let containers = pod.spec.containers.iter().chain(&pod.spec.init_containers);
     let mut lists = containers
@@ -89,7 +91,7 @@ impl<'a> View<'a> {
         self.nodes_named(answer.flat_map(|answer| answer.refused.values().flatten()))
     }
 
-    /// Those of the nodes that still exist.
+    /// Returns the nodes with these names, except those that no longer exist.
     pub(crate) fn nodes_named<'n>(&self, names: impl IntoIterator<Item = &'n Str>) -> NodeSet {
         let found = names.into_iter().filter_map(|name| self.nodes().find(name));
         found.filter(|node| self.nodes().present().contains(*node)).collect()

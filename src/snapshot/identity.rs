@@ -1,4 +1,5 @@
-//! Which version of an object advice is written for, and who else writes to it.
+//! Identifies the version of an object for which advice is written, and any GitOps tool that
+//! manages the object.
 
 use std::fmt::Display;
 
@@ -9,12 +10,12 @@ use crate::api::{ObjectMeta, Objects};
 use crate::model::{PodKey, Str};
 use crate::steps::Command;
 
-/// The default stands for an object that is not known.
+/// The uid, generation and GitOps manager of an object. An unknown object has the default value.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Identity {
-    /// Empty in a manifest.
+    /// The uid of the object. It is empty for an object from a manifest.
     pub uid: Str,
-    /// Changes with the spec. 0 in a manifest.
+    /// The `metadata.generation`, which changes with the spec. It is 0 in a manifest.
     pub generation: i64,
     pub gitops: Option<GitOps>,
     pub is_deleted: bool,
@@ -30,12 +31,13 @@ impl Identity {
         }
     }
 
-    /// The commands that fail if the object has changed, or was created again. `wait` is
-    /// `kubectl wait` with the object.
+    /// Returns commands for a script that fail if the object has since changed or been recreated.
+    /// `wait` is the `kubectl wait` command for the object.
     pub(crate) fn guards(&self, wait: &Command, group: &str, namespace: &str) -> Vec<Command> {
         let expect = |path, value: &dyn Display| wait.clone().expect(path, value);
         if self.uid.is_empty() {
-            // kubectl ignores the namespace for a kind that has none, and a tenant can name one.
+            // Check that the object is namespaced. A tenant can name a cluster-scoped kind, for
+            // which kubectl ignores the namespace.
             return Vec::from_iter(
                 is_custom(group).then(|| expect(".metadata.namespace", &namespace)),
             );
@@ -47,7 +49,8 @@ impl Identity {
 }
 
 impl PodInfo {
-    /// The commands that fail if the pod was replaced, or was pending and has started.
+    /// Returns commands for a script that fail if the pod has since been replaced, or was pending
+    /// and has started.
     pub(crate) fn guards(&self) -> Vec<Command> {
         let Some(uid) = self.stored_uid() else { return Vec::new() };
         let expect = |path, value| Command::about_pod(&self.key).expect(path, value);
@@ -64,7 +67,8 @@ impl Snapshot {
         self.gitops_volumes = owned.collect();
     }
 
-    /// Only StatefulSets and custom resources are known.
+    /// Returns the identity of a StatefulSet or a custom resource. For any other object, returns
+    /// the default.
     pub(crate) fn identity(&self, group: &str, kind: &str, key: &PodKey) -> Identity {
         let found = if (group, kind) == ("apps", "StatefulSet") {
             self.rollouts.get(key).map(|rollout| rollout.identity.clone())
@@ -73,7 +77,7 @@ impl Snapshot {
             let resource = namesakes.find(|other| other.group == group && other.kind == kind);
             resource.map(|resource| Identity::of(&resource.metadata))
         };
-        // The uid of a resource in manifests is made up.
+        // Quorate invents the uid of a resource from a manifest, so do not return that uid.
         let stored = |it: Identity| match self.rendered.contains(&it.uid) {
             true => Identity { uid: Str::default(), ..it },
             false => it,

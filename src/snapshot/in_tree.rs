@@ -1,5 +1,5 @@
-//! Kinds of volumes that Kubernetes once served itself and that CSI drivers serve today: as what
-//! volume of what driver they count, and from where the driver reaches them.
+//! Translates in-tree volumes for CSI migration. For each volume, it finds the CSI driver, the
+//! volume handle, and the nodes from which the driver can reach the volume.
 
 use std::collections::BTreeSet;
 
@@ -12,12 +12,12 @@ pub(super) const ZONE: &str = "topology.kubernetes.io/zone";
 const REGION: &str = "topology.kubernetes.io/region";
 const BETA_ZONE: &str = "failure-domain.beta.kubernetes.io/zone";
 const BETA_REGION: &str = "failure-domain.beta.kubernetes.io/region";
-/// Stands between the zones of a volume that is in several of them.
+/// Separates the zones in the label of a volume that is in several zones.
 const ZONES_DELIMITER: &str = "__";
-/// Stands in a handle for what the volume does not say of itself.
+/// The placeholder in a volume handle for a project or zone that the volume does not state.
 const UNSPECIFIED: &str = "UNSPECIFIED";
 
-/// A kind of volume that a driver has taken over.
+/// An in-tree volume plugin that has been migrated to a CSI driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum InTreePlugin {
     AwsElasticBlockStore,
@@ -27,13 +27,14 @@ pub enum InTreePlugin {
     Portworx,
 }
 
-/// A volume of such a kind, as its driver sees it.
+/// An in-tree volume, translated for its CSI driver.
 #[derive(Clone, Debug, PartialEq)]
 pub struct InTree {
     pub plugin: InTreePlugin,
-    /// How the driver calls it. None where it cannot be told, which fails whoever needs it.
+    /// The CSI volume handle. None if the volume cannot be translated, which is an error wherever
+    /// the handle is needed.
     pub handle: Option<Str>,
-    /// From which nodes the driver reaches a persistent volume.
+    /// The node affinity of a persistent volume, translated to the labels of the driver.
     pub affinity: Option<NodeTerms>,
 }
 
@@ -46,7 +47,7 @@ impl InTreePlugin {
         Self::Portworx,
     ];
 
-    /// The name under which it is a provisioner, and stands in annotations.
+    /// The name of the plugin, as a StorageClass's provisioner and in annotations.
     pub fn name(self) -> &'static str {
         match self {
             Self::AwsElasticBlockStore => "kubernetes.io/aws-ebs",
@@ -57,7 +58,7 @@ impl InTreePlugin {
         }
     }
 
-    /// The driver that has taken it over.
+    /// The name of the CSI driver that replaces the plugin.
     pub fn driver(self) -> &'static str {
         match self {
             Self::AwsElasticBlockStore => "ebs.csi.aws.com",
@@ -68,7 +69,7 @@ impl InTreePlugin {
         }
     }
 
-    /// Under which label the driver tells the zones of nodes, where it has one of its own.
+    /// Returns the node label in which the driver publishes zones, if it has a label of its own.
     fn zone_key(self) -> Option<&'static str> {
         match self {
             Self::AwsElasticBlockStore => Some("topology.ebs.csi.aws.com/zone"),
@@ -80,7 +81,7 @@ impl InTreePlugin {
 }
 
 impl InTree {
-    /// A disk in the spec of a pod.
+    /// Translates an inline volume of a pod. Returns None unless it uses a migrated in-tree plugin.
     pub(super) fn of_disk(volume: &api::Volume) -> Option<Self> {
         let (plugin, handle) = if let Some(disk) = &volume.gce_persistent_disk {
             (InTreePlugin::GcePersistentDisk, Some(zonal_handle(UNSPECIFIED, &disk.pd_name)))
@@ -98,7 +99,7 @@ impl InTree {
         Some(Self { plugin, handle, affinity: None })
     }
 
-    /// The source of a persistent volume.
+    /// Translates a persistent volume. Returns None unless it uses a migrated in-tree plugin.
     pub(super) fn of_volume(volume: &api::PersistentVolume) -> Option<Self> {
         let spec = &volume.spec;
         let (plugin, handle) = if let Some(disk) = &spec.gce_persistent_disk {
@@ -129,7 +130,7 @@ impl InTree {
     }
 }
 
-/// `aws://zone/vol-1` and `vol-1` are one.
+/// Returns the handle of an EBS volume. `aws://zone/vol-1` and `vol-1` both give `vol-1`.
 fn aws_handle(id: &Str) -> Option<Str> {
     let Some(rest) = id.strip_prefix("aws://") else {
         return Some(id.clone());
@@ -148,7 +149,8 @@ fn zonal_handle(zone: &str, disk: &str) -> Str {
     format!("projects/{UNSPECIFIED}/zones/{zone}/disks/{disk}").into()
 }
 
-/// A disk in several zones is named by their region.
+/// Returns the handle of a GCE disk. It names the disk's zone or, if the disk is in several zones,
+/// their region.
 fn gce_handle(labels: &Labels, disk: &str) -> Option<Str> {
     let label = labels.get(BETA_ZONE).filter(|zones| !zones.is_empty());
     let label = label.or_else(|| labels.get(ZONE)).map_or("", |zones| zones);
@@ -165,14 +167,14 @@ fn gce_handle(labels: &Labels, disk: &str) -> Option<Str> {
     }
 }
 
-/// The region of a zone `continent-region-zone`.
+/// Returns the region of a zone, such as `us-east1` for `us-east1-b`.
 fn region(zone: &str) -> Option<&str> {
     let (region, _) = zone.rsplit_once('-')?;
     (region.split('-').count() == 2).then_some(region)
 }
 
-/// The node affinity of a volume in the labels of the driver: zones go by the driver's label, and
-/// where the affinity names none, those in the volume's own labels are added to every term.
+/// Translates the node affinity of a volume, so that it names zones with the driver's label `key`.
+/// If the affinity names no zones, the zones in the volume's labels are added to every term.
 fn translated(own: Option<NodeSelector>, labels: &Labels, key: &str) -> Option<NodeSelector> {
     let names = |label: &str| own.as_ref().is_some_and(|terms| mentions(terms, label));
     let is_beta = !names(ZONE)

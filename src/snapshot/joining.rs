@@ -1,5 +1,6 @@
-//! A group as the next member finds it. A member may have its place before it has a pod: its claim
-//! has a volume in one zone, or a Job that prepares the member has chosen the node.
+//! Builds the group that a new member joins, including members that have no pod yet. The location
+//! of such a member can already be fixed: its claim has a volume in one zone, or a Job that
+//! prepares the member has chosen the node.
 
 #[cfg(test)]
 mod tests;
@@ -15,15 +16,17 @@ use crate::api::{ObjectMeta, Pod};
 use crate::groups::{ClaimedMember, GroupKey, Membership, Primary};
 use crate::model::{PodKey, Str};
 
-/// Of larger groups, only the members on nodes count: they are in every domain anyway.
+/// In a group with more members than this, members without a pod are ignored. Such a group is in
+/// every failure domain anyway.
 const MEMBERS_MAX: usize = 64;
 
 /// The members without a pod on a node, by name, each with the node of its volume.
 type Places = BTreeMap<Str, (NodeIndex, ClaimedMember)>;
 
 impl<'a> View<'a> {
-    /// The groups of the member whose claim this pod mounts, if the claim has no volume yet: the
-    /// pod decides where the member will be.
+    /// If the pod mounts a member's claim that has no volume yet, returns the groups of that
+    /// member. The volume will be created for this pod's node, so this pod decides where the member
+    /// runs.
     pub(super) fn memberships_by_claim(&self, pod: &PodInfo) -> Vec<Membership> {
         let groups = self.snapshot().groups();
         let late = self.claims_of(pod).filter(|claim| claim.volume.is_empty());
@@ -35,8 +38,9 @@ impl<'a> View<'a> {
         memberships.find(|memberships| !memberships.is_empty()).unwrap_or_default()
     }
 
-    /// The group of a claim that no preset knows: the one whose members have claims of the same
-    /// controller. Of several, the labels of the claims tell which.
+    /// Guesses the group of a claim that no preset recognizes: it is the group whose members have
+    /// claims with the same controller. If there are several, the claim with the most equal labels
+    /// decides.
     fn membership_like_siblings(&self, claim: &ClaimInfo) -> Vec<Membership> {
         if claim.controller.is_empty() {
             return Vec::new();
@@ -65,7 +69,8 @@ impl<'a> View<'a> {
         }]
     }
 
-    /// The group that a pod joins, with the members that have no pod but whose claims have a place.
+    /// Returns the group that a pod joins. It includes members that have no pod on a node, if their
+    /// claims already fix their location.
     pub fn group_to_join(&self, pod: &PodInfo, membership: &Membership) -> Cow<'a, Group> {
         let mut group = self.group(&membership.key);
         if group.members.len().max(group.wanted as usize) > MEMBERS_MAX {
@@ -99,7 +104,7 @@ impl<'a> View<'a> {
         group
     }
 
-    /// Where the members will be that have a claim and no pod on a node.
+    /// Returns the future nodes of the members that have a claim, but no pod on a node.
     fn places(&self, pod: &PodInfo, membership: &Membership, group: &Group) -> Places {
         let groups = self.snapshot().groups();
         let members = group.members.values();
@@ -114,7 +119,8 @@ impl<'a> View<'a> {
                 places.entry(member.name.clone()).or_insert((node, member));
             }
         };
-        // A StatefulSet keeps the claims of members that it does not want any more.
+        // A StatefulSet keeps its claims after it is scaled down, so look only at the claims of the
+        // replicas that it asks for.
         let mut replicas = groups.replicas_of(&membership.key).peekable();
         if replicas.peek().is_some() {
             for replica in replicas {
@@ -131,7 +137,8 @@ impl<'a> View<'a> {
         places
     }
 
-    /// The node where a claim's volume is or will be made. None if it can be used everywhere.
+    /// Returns a node where the claim's volume is, or will be created. Returns None if that is not
+    /// decided yet, or if the volume can be used in all zones.
     fn place_of(&self, claim: &ClaimInfo) -> Option<NodeIndex> {
         let nodes = self.nodes();
         let selected = self.volumes().selected_node(claim).and_then(|name| nodes.find(name));
@@ -153,7 +160,7 @@ impl<'a> View<'a> {
         pod.named_claims().filter_map(|name| self.claim(pod, name.clone()))
     }
 
-    /// A claim in the namespace of a pod.
+    /// Returns the claim with this name in the pod's namespace.
     fn claim(&self, pod: &PodInfo, name: Str) -> Option<&'a ClaimInfo> {
         let key = PodKey { namespace: pod.key.namespace.clone(), name };
         self.snapshot().volumes.claim(&key).map(|claim| &**claim)

@@ -1,4 +1,5 @@
-//! How many pods match, node by node, kept up to date for the questions asked of late.
+//! Counts the pods that match a selector on each node, and keeps the counts of recent queries up to
+//! date.
 
 use std::sync::Arc;
 
@@ -11,10 +12,10 @@ use super::pod_info::PodInfo;
 use super::terms::{NamespaceScope, Namespaces};
 use crate::model::{Selector, Str};
 
-/// Which pods are counted: those that every pair of scope and selector speaks of.
+/// Selects the pods that match every pair of namespace scope and label selector in `all_of`.
 ///
-/// A namespace that the API server does not show is spoken of by its name and by the selector of
-/// all namespaces, but by no other selector, not even one that only excludes.
+/// A namespace that the API server does not show matches a scope that lists its name or selects all
+/// namespaces. It matches no other namespace selector, not even one that only excludes labels.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PodQuery {
     pub all_of: Vec<(NamespaceScope, Selector)>,
@@ -23,25 +24,25 @@ pub struct PodQuery {
 /// Matching pods on one node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PodCount {
-    /// All of them.
+    /// The number of matching pods, including terminating ones.
     pub pods: u32,
-    /// Those of them that are being deleted.
+    /// The number of matching pods that are being deleted.
     pub terminating: u32,
 }
 
 /// Matching pods by node; nodes without any are left out.
 pub type NodeCounts = PerNode<PodCount>;
 
-/// The questions asked of late, with their answers.
+/// A cache of recent queries, each with its counts of matching pods.
 ///
-/// An answer is computed once, from the pods that carry a label which the question demands, and
-/// from then on corrected with every pod that comes or goes.
+/// The counts are computed once, from the pods that have a label which the query requires. After
+/// that, they are updated whenever a pod is added or removed.
 #[derive(Debug, Default)]
 pub(super) struct MatchCounts {
     by_query: FxHashMap<Arc<PodQuery>, usize>,
     answers: Vec<Option<CachedQuery>>,
     free: Vec<usize>,
-    /// Which questions a pod may bear on.
+    /// Finds the cached queries that a pod may match.
     index: PodIndex,
     asked: u64,
 }
@@ -54,9 +55,9 @@ struct CachedQuery {
     asked_last: u64,
 }
 
-/// How many questions are kept up to date. Each costs a few lookups when a pod with its label comes
-/// or goes, and about 500 bytes; a database has two or three, and asks them only while its pods are
-/// being placed.
+/// The most queries that are cached. Each takes about 500 bytes, and a few lookups whenever a pod
+/// with its label is added or removed. A database has two or three queries, and uses them only
+/// while its pods are being placed.
 const QUERIES_MAX: usize = 4096;
 
 impl PodQuery {
@@ -80,7 +81,7 @@ impl PodQuery {
         self.all_of.iter().find_map(|(scope, _)| scope.only_namespace())
     }
 
-    /// Whether the answer depends on the labels of namespaces.
+    /// Whether the result of the query depends on the labels of namespaces.
     fn reads_namespace_labels(&self) -> bool {
         self.all_of
             .iter()
@@ -93,7 +94,7 @@ impl PodCount {
         Self { pods: 1, terminating: u32::from(pod.terminating) }
     }
 
-    /// Counts one pod in, or out.
+    /// Adds a pod to the count, or subtracts it if `comes` is false.
     pub(super) fn change(&mut self, pod: &PodInfo, comes: bool) {
         let one = Self::of(pod);
         if comes {
@@ -109,14 +110,15 @@ impl PodCount {
         self.terminating = self.terminating.saturating_add(more.terminating);
     }
 
-    /// Those that are to stay.
+    /// The number of matching pods that are not terminating.
     pub fn staying(self) -> u32 {
         self.pods.saturating_sub(self.terminating)
     }
 }
 
 impl MatchCounts {
-    /// The answer, from memory or from `count`.
+    /// Returns the cached counts for a query. If there are none, calls `count` and caches the
+    /// result.
     pub(super) fn get(
         &mut self,
         query: &PodQuery,
@@ -144,7 +146,8 @@ impl MatchCounts {
         counts
     }
 
-    /// Counts a pod in, or out.
+    /// Adds a pod to the counts of all cached queries that it matches, or subtracts it if `comes`
+    /// is false.
     pub(super) fn update(
         &mut self,
         pod: &PodInfo,
@@ -161,7 +164,8 @@ impl MatchCounts {
         }
     }
 
-    /// Forgets answers that read the labels of namespaces, because one has changed.
+    /// Drops the cached queries that depend on the labels of namespaces. Call it when such labels
+    /// change.
     pub(super) fn forget_namespaces(&mut self) {
         self.retain(|answer| !answer.query.reads_namespace_labels());
     }

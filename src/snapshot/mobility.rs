@@ -5,31 +5,33 @@ use crate::api::pod::NEEDS_EXTENDER;
 use crate::api::{Pod, Volume};
 
 const SAFE_TO_EVICT: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict";
-/// These ask tools not to evict a pod, with any value but `false`.
+/// These annotations ask tools not to evict a pod, unless their value is `false`.
 const DO_NOT_EVICT: [&str; 3] = [
     DO_NOT_DISRUPT,
     "karpenter.sh/do-not-evict",
     "descheduler.alpha.kubernetes.io/prefer-no-eviction",
 ];
-/// Strimzi's Drain Cleaner sets it when it refuses an eviction. The operator then restarts the pod.
+/// Strimzi's Drain Cleaner sets this annotation when it refuses an eviction. The operator then
+/// restarts the pod.
 const RESTART: &str = "strimzi.io/manual-rolling-update";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Mobility {
     /// An annotation asks not to evict the pod.
     pub is_protected: bool,
-    /// These autoscalers do not remove the node of the pod.
+    /// Whether the pod keeps Cluster Autoscaler from removing its node. The next field says this
+    /// for Karpenter.
     pub blocks_cluster_autoscaler: bool,
     pub blocks_karpenter: bool,
     /// The pod has data in a `hostPath` or in a temporary volume.
     pub has_local_data: bool,
-    /// It has a `hostPath`, which is never scratch space.
+    /// The pod has a `hostPath` volume, which Quorate never treats as scratch space.
     pub has_host_path: bool,
-    /// Its main container has a readiness probe.
+    /// The pod's main container has a readiness probe.
     pub has_probe: bool,
-    /// Its operator is about to restart it.
+    /// The pod's operator is about to restart the pod.
     pub will_restart: bool,
-    /// Quorate has asked an extender about it.
+    /// The daemon has marked the pod as one that needs a scheduler extender.
     pub needs_extender: bool,
 }
 
@@ -66,8 +68,9 @@ pub(crate) fn replicates(kind: &str) -> bool {
     matches!(kind, "ReplicaSet" | "ReplicationController")
 }
 
-/// Nearly all databases have an `emptyDir` for sockets or scratch files beside their claim. There,
-/// it counts as data only if its name says so.
+/// Whether a volume holds data that stays on the node. Nearly all databases have an `emptyDir` for
+/// sockets or scratch files next to their claim. So in a pod with a claim, a temporary volume holds
+/// data only if its name says so.
 fn is_data(volume: &Volume, has_claim: bool) -> bool {
     let is_named_so = volume.name.contains("data") && !volume.name.contains("scratch");
     let is_temporary = volume.empty_dir.is_some() || volume.ephemeral.is_some();

@@ -119,7 +119,7 @@ pub struct Snapshot {
     namespaces: Namespaces,
     terminating_namespaces: BTreeSet<Str>,
     pub owners: Owners,
-    /// What each StatefulSet would recreate its pods from, by its namespace and name.
+    /// The revisions and the update strategy of each StatefulSet, by its namespace and name.
     rollouts: BTreeMap<PodKey, rollout::Rollout>,
     groups: Groups,
     policies: Policies,
@@ -151,8 +151,8 @@ pub struct Snapshot {
     /// The pods that wait for a node, by their controller.
     waiting: BTreeMap<Manager, BTreeMap<Str, Arc<PodInfo>>>,
     waiting_by_uid: FxHashMap<Str, Arc<PodInfo>>,
-    /// The volumes that a GitOps tool manages, which would undo a patch. The daemon leaves this
-    /// empty.
+    /// The volumes that a GitOps tool manages. The tool would undo a patch to them. The daemon
+    /// leaves this map empty.
     pub(crate) gitops_volumes: BTreeMap<Str, api::gitops::GitOps>,
     /// For each protocol and host port in use, the nodes and host IPs on which it is taken.
     ports: FxHashMap<(Str, i32), Vec<(NodeIndex, Str)>>,
@@ -178,8 +178,8 @@ struct TopologyCache {
 }
 
 impl Snapshot {
-    /// Whether the pods of manifests are on nodes that do not exist. Nobody then knows which host
-    /// has a primary, and no host is worth naming.
+    /// Whether the pods of manifests were placed on made-up example nodes. It is then unknown which
+    /// host has a primary, and reports should not name hosts.
     pub(crate) fn has_example_nodes(&self) -> bool {
         self.gaps.has_example_nodes && !self.rendered.is_empty()
     }
@@ -188,7 +188,7 @@ impl Snapshot {
         &self.nodes
     }
 
-    /// Adds or changes a node; returns what it was before.
+    /// Adds or updates a node. Returns its previous version, if any.
     pub fn set_node(&mut self, node: NodeInfo) -> Option<Arc<NodeInfo>> {
         let place = self.nodes.place_of(&node.name);
         let labels = node.labels.clone();
@@ -201,13 +201,13 @@ impl Snapshot {
         old
     }
 
-    /// What is known of a node that the API server shows.
+    /// Returns the node with this name, unless the API server does not show it.
     pub fn node(&self, name: &str) -> Option<&NodeInfo> {
         let node = self.nodes.find(name)?;
         self.nodes.present().contains(node).then(|| self.nodes.info(node))
     }
 
-    /// Removes a node. Its pods keep counting until they are gone themselves.
+    /// Removes a node. Its pods stay in the snapshot until they are deleted too.
     pub fn remove_node(&mut self, name: &str) -> Option<Arc<NodeInfo>> {
         self.node_times.remove(name);
         self.nodes_since_1_38.remove(name);
@@ -287,8 +287,8 @@ impl Snapshot {
         self.find_groups();
     }
 
-    /// Finds all groups again where policies have changed. That goes through all pods, so it is
-    /// done once for all changes that came together. Returns whether it was necessary.
+    /// Recomputes all groups if policies or presets have changed, and returns whether it did. This
+    /// reads all pods, so call it once after a batch of changes.
     pub fn find_groups(&mut self) -> bool {
         let catalogue = self.policies.take_catalogue();
         let has_changed = catalogue.is_some();
@@ -333,7 +333,7 @@ impl Snapshot {
         is_new || old.as_ref() != Some(selector)
     }
 
-    /// Returns whether the StatefulSet was known.
+    /// Removes a StatefulSet. Returns whether it was known.
     pub fn remove_stateful_set(&mut self, key: &PodKey) -> bool {
         if let Some(uid) = self.groups.remove_stateful_set(key) {
             self.remove_controller(&key.namespace, &uid);
@@ -344,7 +344,8 @@ impl Snapshot {
         self.owners.stateful_sets.remove(key).is_some()
     }
 
-    /// How a pod is replaced; none unless a known StatefulSet controls it.
+    /// Returns how the pod's StatefulSet replaces its pods. Returns None unless a known StatefulSet
+    /// controls the pod.
     pub(crate) fn rollout_of(&self, pod: &PodInfo) -> Option<&rollout::Rollout> {
         let owner = pod.template.owner.as_ref();
         let set = owner.filter(|owner| owner.kind == "StatefulSet" && !owner.is_custom())?;
@@ -368,7 +369,7 @@ impl Snapshot {
         self.pods().map(|(pod, _)| pod).chain(self.waiting_by_uid.values())
     }
 
-    /// The labels of a namespace; none for one that is not known.
+    /// Returns the labels of a namespace. They are empty if the namespace is not known.
     pub fn namespace_labels(&self, name: &str) -> Labels {
         labels_of(&self.namespaces, name)
     }
@@ -408,7 +409,7 @@ impl Snapshot {
         self.note_orphan(pod);
     }
 
-    /// Counts the decisions about a pod's claims before the API server shows them. Other pods then
+    /// Assumes the decisions about a pod's claims before the API server shows them. Other pods then
     /// see the volumes as taken, the claims as tied to the node, and the storage as used.
     pub fn assume_claims(&mut self, uid: &Str, decisions: &[ClaimDecision]) {
         self.volumes.assume(uid, decisions);
@@ -510,8 +511,9 @@ impl Snapshot {
     }
 }
 
-/// The namespace of a pod's parent and its uid, which is empty for pods without one. Owners are in
-/// the namespace of their pods; a pod elsewhere that names the same uid is forged.
+/// Identifies the controller of a pod by the pod's namespace and the controller's uid. The uid is
+/// empty if there is no controller. The namespace is included because owners are in the namespace
+/// of their pods: a pod elsewhere that names the same uid has a forged reference.
 type Manager = (Str, Str);
 
 fn manager(pod: &PodInfo) -> Manager {

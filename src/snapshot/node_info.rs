@@ -1,4 +1,4 @@
-//! What is known of one node besides its resources.
+//! The properties of one node that scheduling reads.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,14 +9,14 @@ use crate::model::{CORDONED, Labels, PODS, Resources, Str, Taint};
 /// The taints of a node whose kubelet does not report that it is ready.
 const NOT_READY: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 
-/// A node, decoded once.
+/// A node, converted once to the form that decisions read.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeInfo {
     pub name: Str,
     pub labels: Labels,
     pub taints: Arc<[Taint]>,
     pub unschedulable: bool,
-    /// Its condition Ready is False or Unknown.
+    /// Whether the node's Ready condition is False or Unknown.
     pub unready: bool,
     pub allocatable: Resources,
     pub pods_allocatable: i64,
@@ -46,7 +46,7 @@ impl NodeInfo {
         }
     }
 
-    /// Whether nothing is known to run on the node.
+    /// Whether the node is not ready or unreachable, by its Ready condition or by its taints.
     pub fn is_not_ready(&self) -> bool {
         self.unready || self.taints.iter().any(|taint| NOT_READY.contains(&&*taint.key))
     }
@@ -56,7 +56,7 @@ impl NodeInfo {
         self.labels.contains_key("karpenter.sh/nodepool")
     }
 
-    /// Whether new pods are kept off the node by hand.
+    /// Whether the node is cordoned, by `spec.unschedulable` or by the matching taint.
     pub fn is_cordoned(&self) -> bool {
         self.unschedulable || self.taints.iter().any(|taint| &*taint.key == CORDONED)
     }

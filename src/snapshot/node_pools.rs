@@ -15,14 +15,15 @@ type Id = (Str, Str);
 pub(crate) struct NodePools {
     /// All MachineDeployments and NodePools.
     pools: BTreeMap<Id, NodePool>,
-    /// The status of Cluster Autoscaler. It names neither zones nor nodes.
+    /// The status object of Cluster Autoscaler, which names neither zones nor nodes.
     status: Option<(Id, Scaling)>,
     /// The nodes that Karpenter wants to replace, by their NodeClaims.
     drifted: BTreeMap<Id, Str>,
 }
 
 impl NodePools {
-    /// Takes in an object, and returns whether it says anything new. None for other kinds.
+    /// Adds or updates a node pool, a NodeClaim or the status of Cluster Autoscaler. Returns
+    /// whether anything has changed, or None for an object of another kind.
     pub(super) fn set(&mut self, resource: &CustomResource) -> Option<bool> {
         let id = (resource.metadata.name.clone(), resource.metadata.uid.clone());
         if resource.is_status_of_autoscaler() {
@@ -39,16 +40,16 @@ impl NodePools {
         Some(self.pools.insert(id, pool.clone()) != Some(pool))
     }
 
-    /// Returns whether the object was known.
+    /// Forgets a deleted object. Returns whether it was known.
     pub(super) fn remove(&mut self, id: &Id) -> bool {
         self.pools.remove(id).is_some()
             || self.drifted.remove(id).is_some()
             || self.status.take_if(|(known, _)| known == id).is_some()
     }
 
-    /// The pools of this cluster, with their names. A management cluster also has the
-    /// MachineDeployments of other clusters, so a cluster with zones counts only if one of them is
-    /// among those of the nodes here.
+    /// Returns the node pools of this cluster, with their names. A management cluster also has the
+    /// MachineDeployments of other clusters. So the pools of a cluster are left out if they name
+    /// zones, and no node here is in any of these zones.
     pub(crate) fn of_cluster(&self, zones: &TopologyColumn) -> Vec<(&Str, &NodePool)> {
         let clusters_with = |is_counted: &dyn Fn(&Str) -> bool| -> BTreeSet<&Str> {
             let pools = self.pools.values().filter(|pool| pool.zones.iter().any(is_counted));
@@ -65,14 +66,14 @@ impl NodePools {
             .collect()
     }
 
-    /// What Cluster Autoscaler may do, unless the MachineDeployments among these pools say that
-    /// more exactly.
+    /// Returns whether Cluster Autoscaler may add or remove nodes, according to its status object.
+    /// Returns None if a MachineDeployment among `pools` says this itself, which is more exact.
     pub(crate) fn status_beside(&self, pools: &[(&Str, &NodePool)]) -> Option<Scaling> {
         let is_told = pools.iter().any(|(_, pool)| !pool.is_of_karpenter && pool.scaling.is_some());
         self.status.as_ref().filter(|_| !is_told).map(|(_, scaling)| *scaling)
     }
 
-    /// Whether any object shows Cluster Autoscaler.
+    /// Whether any object shows that Cluster Autoscaler runs in the cluster.
     pub(crate) fn has_autoscaler(&self) -> bool {
         self.scalings().next().is_some()
     }
@@ -81,7 +82,7 @@ impl NodePools {
         self.pools.values().any(|pool| pool.is_of_karpenter)
     }
 
-    /// Whether Cluster Autoscaler waits for a node, in whichever pool.
+    /// Whether Cluster Autoscaler is waiting for a new node in any pool.
     pub(crate) fn is_growing(&self) -> bool {
         self.scalings().any(|scaling| scaling.is_growing)
     }

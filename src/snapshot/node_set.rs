@@ -1,4 +1,4 @@
-//! Sets of nodes, one bit a node.
+//! Sets of nodes, stored as one bit for each node.
 
 use fixedbitset::FixedBitSet;
 
@@ -6,7 +6,7 @@ use fixedbitset::FixedBitSet;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeIndex(u32);
 
-/// A set of nodes. Operations treat a shorter set as filled up with absent nodes.
+/// A set of nodes, stored as bits. Sets of different lengths can be combined: missing bits are 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeSet {
     bits: FixedBitSet,
@@ -14,7 +14,7 @@ pub struct NodeSet {
 
 impl NodeIndex {
     pub(crate) fn from_usize(position: usize) -> Self {
-        // A cluster of four thousand million nodes is none that we serve.
+        // No cluster has four billion nodes, so the index always fits.
         Self(u32::try_from(position).unwrap_or(u32::MAX))
     }
 
@@ -25,7 +25,7 @@ impl NodeIndex {
 }
 
 impl NodeSet {
-    /// How many nodes a word of the set stands for.
+    /// The number of nodes that one word of the bit set holds.
     pub const WORD_BITS: usize = usize::BITS as usize;
 
     #[inline]
@@ -39,7 +39,8 @@ impl NodeSet {
         self.bits.insert(node.index());
     }
 
-    /// Adds the nodes of one of [`Self::words`].
+    /// Adds the nodes whose bits are set in `word`, which is the word at `position` in
+    /// [`Self::words`].
     pub(crate) fn insert_word(&mut self, position: usize, word: usize) {
         if let Some(last) = word.checked_ilog2() {
             self.bits.grow(position * Self::WORD_BITS + last as usize + 1);
@@ -66,18 +67,18 @@ impl NodeSet {
         self.bits.as_slice()
     }
 
-    /// The members, ascending.
+    /// Returns the nodes in the set, in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = NodeIndex> + '_ {
         self.bits.ones().map(NodeIndex::from_usize)
     }
 
-    /// Those of the first `nodes` nodes that are no members, ascending.
+    /// Returns the indexes below `nodes` that are not in the set, in ascending order.
     pub(crate) fn absent(&self, nodes: usize) -> impl Iterator<Item = NodeIndex> + '_ {
         let within = self.bits.zeroes().take_while(move |position| *position < nodes);
         within.chain(self.bits.len()..nodes).map(NodeIndex::from_usize)
     }
 
-    /// The members, ascending, as a list.
+    /// Returns the nodes in the set as a list, in ascending order.
     pub fn to_vec(&self) -> Vec<NodeIndex> {
         let mut members = Vec::with_capacity(self.len());
         for (position, word) in self.words().iter().enumerate() {
@@ -111,8 +112,8 @@ impl NodeSet {
         self.bits.is_subset(&other.bits)
     }
 
-    /// Parts each class into its nodes outside of all these sets, and those in each of them. The
-    /// sets share no node.
+    /// Splits each of the `classes` into its intersection with each of the `sets`, and the
+    /// remaining nodes. Empty parts are dropped. The `sets` must not overlap.
     pub(crate) fn split(classes: Vec<Self>, sets: &[Self]) -> Vec<Self> {
         let mut parts = Vec::new();
         for class in classes {
@@ -138,7 +139,7 @@ impl NodeSet {
 impl FromIterator<NodeIndex> for NodeSet {
     fn from_iter<I: IntoIterator<Item = NodeIndex>>(nodes: I) -> Self {
         let mut set = Self::default();
-        // Nodes mostly come in order, and the set grows once for all that share a word.
+        // Nodes usually come in order, so collect the bits of one word and insert them together.
         let mut position = 0;
         let mut word = 0;
         for node in nodes {

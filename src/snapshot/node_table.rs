@@ -1,4 +1,5 @@
-//! All nodes: dense positions, and what stands at each.
+//! The table of all nodes. It gives each node a dense index, and stores the node's data at that
+//! index.
 
 use std::sync::{Arc, OnceLock};
 
@@ -12,8 +13,9 @@ use crate::model::{Str, Taint};
 
 /// The nodes of a snapshot.
 ///
-/// A place may be held by a node that the API server has not shown yet, or no longer shows, as long
-/// as pods are bound to it. Such a node is not `present`: it is no candidate, but its pods count.
+/// A node keeps an index as long as pods are bound to it, even if the API server does not show the
+/// node yet, or no longer does. Such a node is not `present`: no pod is scheduled to it, but its
+/// pods are still counted.
 #[derive(Debug, Default)]
 pub struct NodeTable {
     by_name: FxHashMap<Str, NodeIndex>,
@@ -26,15 +28,16 @@ pub struct NodeTable {
     not_ready: NodeSet,
     taints: Vec<TaintGroup>,
     pub(super) columns: Columns,
-    /// The pods of each node, by their place among the pods.
+    /// For each node, the slots of its pods in the snapshot's list of pods.
     pub(super) pods: Vec<FxHashSet<PodSlot>>,
-    /// Nodes of which a sum has left its range.
+    /// The nodes for which a sum of requests has overflowed, and is therefore not exact.
     pub(super) inexact: NodeSet,
     /// For each image, the nodes that have it, with its size.
     pub(super) images: FxHashMap<Str, Vec<(NodeIndex, i64)>>,
 }
 
-/// The names of all nodes in one piece of memory. Ties are broken by them, and then most are read.
+/// The names of all nodes in one block of memory. Breaking a tie between nodes reads most names, so
+/// this saves cache misses.
 #[derive(Debug)]
 pub(crate) struct PackedNames {
     bytes: Vec<u8>,
@@ -70,7 +73,7 @@ impl NodeTable {
         &self.not_ready
     }
 
-    /// Nodes that carry taints, together with those that carry the same.
+    /// Returns the tainted nodes, grouped by their list of taints.
     pub fn taint_groups(&self) -> &[TaintGroup] {
         &self.taints
     }
@@ -99,7 +102,7 @@ impl NodeTable {
         })
     }
 
-    /// How many places there are; every index is below.
+    /// The length of the table, including unused entries. Every node index is below this number.
     pub fn places(&self) -> usize {
         self.infos.len()
     }
@@ -113,7 +116,7 @@ impl NodeTable {
         self.images.get(image).map_or(&[], Vec::as_slice)
     }
 
-    /// The node's place, made if there is none.
+    /// Returns the index of the node with this name. An unknown name gets a new index.
     pub(super) fn place_of(&mut self, name: &Str) -> NodeIndex {
         if let Some(node) = self.find(name) {
             return node;
@@ -133,7 +136,8 @@ impl NodeTable {
         node
     }
 
-    /// Writes what the API server shows of a node; returns what it showed before.
+    /// Stores the node as the API server shows it. Returns the previous version, if the node was
+    /// present.
     pub(super) fn set(&mut self, node: NodeIndex, info: NodeInfo) -> Option<Arc<NodeInfo>> {
         let old = self.take_down(node);
         self.columns.set_allocatable(node, &info.allocatable, info.pods_allocatable);
@@ -155,7 +159,8 @@ impl NodeTable {
         old
     }
 
-    /// The API server shows the node no longer. Its place stays while pods are bound to it.
+    /// Marks a node as deleted, and returns its last version. The node keeps its index while pods
+    /// are bound to it.
     pub(super) fn unset(&mut self, node: NodeIndex) -> Option<Arc<NodeInfo>> {
         let old = self.take_down(node)?;
         self.infos[node.index()] =
@@ -165,7 +170,7 @@ impl NodeTable {
         Some(old)
     }
 
-    /// Frees the place of a node that is not shown and has no pods.
+    /// Frees the index of a node for reuse, if the node is not present and has no pods.
     pub(super) fn release_if_empty(&mut self, node: NodeIndex) {
         if self.present.contains(node) || !self.pods[node.index()].is_empty() {
             return;

@@ -1,4 +1,4 @@
-//! When a node joined, and since when it takes no pods, as its object states.
+//! The timestamps of a node: when it was created, became unready, and got its taints.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -49,7 +49,7 @@ impl Snapshot {
         self.times_of(node).created.is_some_and(|time| self.time < later(time, NODE_START_MAX))
     }
 
-    /// Whether a node is new and has not failed, so that it is at most on its way to being ready.
+    /// Whether a node is new and has not failed. If such a node is not ready, it is still starting.
     pub(crate) fn is_booting(&self, node: &NodeInfo) -> bool {
         let NodeTimes { created, unready, .. } = self.times_of(&node.name);
         self.is_new_node(&node.name)

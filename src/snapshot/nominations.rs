@@ -8,15 +8,15 @@ use crate::api::hold::HOLD;
 use crate::model::{Labels, PodKey, Str};
 
 impl Snapshot {
-    /// Sets a node aside for a pod that waits. A hold does not count itself, because it would keep
-    /// the room from its own member. A stand-in with the name of the member counts for it.
+    /// Reserves a node for a pending pod. Hold pods are ignored, because a hold would keep its own
+    /// member off the node. Callers instead nominate a copy of the hold that has the member's name.
     pub fn nominate(&mut self, pod: Arc<PodInfo>, node: &Str) {
         if !pod.is_hold() {
             self.nominated.entry(node.clone()).or_default().insert(pod.uid.clone(), pod);
         }
     }
 
-    /// Gives up what was set aside for a pod. Returns whether there was anything.
+    /// Cancels the nomination of a pod. Returns whether the pod had one.
     pub fn withdraw_nomination(&mut self, uid: &str) -> bool {
         let mut was_nominated = false;
         self.nominated.retain(|_, pods| {
@@ -26,17 +26,17 @@ impl Snapshot {
         was_nominated
     }
 
-    /// Whether the node is set aside for the pod.
+    /// Whether the pod with this uid is nominated for the node.
     pub fn is_nominated(&self, uid: &str, node: &str) -> bool {
         self.nominated.get(node).is_some_and(|pods| pods.contains_key(uid))
     }
 
-    /// The node of a member's previous pod, if a hold in the dump keeps it.
+    /// Returns the node of a member's previous pod, if a hold pod in the dump reserves room there.
     pub(crate) fn node_held_for(&self, pod: &PodInfo) -> Option<&Str> {
         self.old_nodes.get(&pod.key)
     }
 
-    /// The pods for which the node is set aside.
+    /// Returns the pending pods that are nominated for the node.
     pub fn nominated_for(&self, node: &str) -> impl Iterator<Item = &Arc<PodInfo>> {
         self.nominated.get(node).into_iter().flat_map(BTreeMap::values)
     }
@@ -48,12 +48,14 @@ impl PodInfo {
             && self.spec.scheduling_gates.iter().any(|gate| gate.name == HOLD)
     }
 
-    /// What a hold shows of its member: the requests and the priority.
+    /// Returns a copy of this hold pod under the name of its member. The copy has the hold's
+    /// requests and priority, but no labels.
     pub(crate) fn held_member(&self, member: PodKey) -> Self {
         Self { labels: Labels::default(), ..self.stand_in(member, self.uid.clone()) }
     }
 
-    /// A pending pod that takes the same room, but is no member of a database.
+    /// Returns a pending copy of this pod that requests the same resources, but belongs to no
+    /// database and has no volumes.
     pub(crate) fn room_only(&self) -> Self {
         let mut pod = self.held_member(self.key.clone());
         let template = Arc::make_mut(&mut pod.template);
@@ -64,7 +66,8 @@ impl PodInfo {
         Self { volumes: Arc::default(), ..pod }
     }
 
-    /// A pending pod like this one, which takes the place of a pod that is expected on a node.
+    /// Returns a pending copy of this pod with another name and uid. The copy represents a pod that
+    /// is expected to come to a node.
     pub(crate) fn stand_in(&self, key: PodKey, uid: Str) -> Self {
         Self {
             key,

@@ -12,18 +12,20 @@ use crate::api::{OwnerReference, Pod};
 use crate::groups::{Tie, ordinal};
 use crate::model::{PodKey, Str};
 
-/// A StatefulSet puts the name of each pod into this label. A copy of the pod has another name.
+/// A StatefulSet puts the name of each pod into this label. In a manual copy of a pod, the label
+/// differs from the pod's name.
 const POD_NAME: &str = "statefulset.kubernetes.io/pod-name";
 
-/// The sizes for which a StatefulSet has different ties. Larger ones have those of the last.
+/// The StatefulSet sizes for which ties (links to sibling StatefulSets) can differ. A larger
+/// StatefulSet has the same ties as one with 3 pods.
 const SIZES: [i32; 3] = [1, 2, 3];
 
-/// What a pod without an owner shows of its StatefulSet.
+/// What can be inferred about the StatefulSet of a pod that has no owner reference.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Orphan {
-    /// It has the [`uid_for_orphans`].
+    /// A made-up reference to the StatefulSet. Its uid comes from [`uid_for_orphans`].
     pub set: OwnerReference,
-    /// The ties of the StatefulSet for each of the [`SIZES`].
+    /// What would link the StatefulSet to sibling StatefulSets, for each of the [`SIZES`].
     ties: [Vec<Tie>; SIZES.len()],
 }
 
@@ -53,28 +55,31 @@ impl Orphan {
 }
 
 impl PodInfo {
-    /// Its controller, or else the StatefulSet that its name shows. This tells to which pods it
-    /// belongs, and not whether it would be replaced.
+    /// Returns the pod's controller or, for an orphan, the StatefulSet that its name suggests. Use
+    /// it to find related pods. It does not show whether the pod would be recreated.
     pub(super) fn parent(&self) -> Option<&OwnerReference> {
         let template = &self.template;
         template.owner.as_ref().or(template.orphan.as_ref().map(|orphan| &orphan.set))
     }
 
-    /// The name of the StatefulSet among whose pods it counts. That one may not exist.
+    /// Returns the name of the pod's StatefulSet. For an orphaned pod, that StatefulSet may not
+    /// exist.
     pub(crate) fn stateful_set(&self) -> Option<&Str> {
         self.parent().filter(|parent| parent.kind == "StatefulSet").map(|set| &set.name)
     }
 }
 
 impl Snapshot {
-    /// Takes in that a pod has come or gone, which can connect its StatefulSet with others.
+    /// Updates the groups after an orphaned pod was added or removed. The pod can link its missing
+    /// StatefulSet to other StatefulSets of the same database.
     pub(super) fn note_orphan(&mut self, pod: &PodInfo) {
         if let Some(orphan) = &pod.template.orphan {
             self.tie_orphans(&PodKey::new(pod.key.namespace.clone(), orphan.set.name.clone()));
         }
     }
 
-    /// Lets the pods of a missing StatefulSet tell with which others it forms a database.
+    /// Infers from the orphaned pods of a missing StatefulSet with which other StatefulSets it
+    /// forms a database, and regroups their pods. Does nothing if the StatefulSet exists.
     pub(super) fn tie_orphans(&mut self, set: &PodKey) {
         if self.groups.replicas(set).is_some() {
             return;
@@ -95,7 +100,7 @@ impl Snapshot {
     }
 }
 
-/// Stands for the uid of a StatefulSet in the indexes that find its orphans.
+/// Returns a made-up uid for a StatefulSet, under which its orphaned pods are indexed.
 pub(super) fn uid_for_orphans(set: &PodKey) -> Str {
     format!("orphans of {set}").into()
 }

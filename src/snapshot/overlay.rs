@@ -8,12 +8,12 @@ use super::pod_info::PodInfo;
 use super::volumes::ClaimDecision;
 use crate::model::Str;
 
-/// Pods that are supposed to stand on nodes, and pods that are supposed to be gone.
+/// Hypothetical changes to a snapshot: pods that are added to nodes, and pods that are removed.
 #[derive(Clone, Debug, Default)]
 pub struct Overlay {
     pub added: Vec<(Arc<PodInfo>, NodeIndex)>,
     pub removed: BTreeSet<Str>,
-    /// What is decided for the claims of the pods that are added, by their uid.
+    /// The decisions about the claims of the added pods, by the uid of the pod.
     pub claims: BTreeMap<Str, Vec<ClaimDecision>>,
 }
 
@@ -22,13 +22,13 @@ impl Overlay {
         Self { removed: pods.into_iter().map(|pod| pod.uid.clone()).collect(), ..Self::default() }
     }
 
-    /// Puts a pod on another node than the one that it has.
+    /// Moves a pod from its current node to `node`.
     pub(crate) fn relocate(&mut self, pod: &Arc<PodInfo>, node: NodeIndex) {
         self.lift(pod);
         self.added.push((pod.clone(), node));
     }
 
-    /// Takes a pod off its node, also if this overlay has put it there.
+    /// Removes a pod from its node, even if it was this overlay that added the pod.
     pub(crate) fn lift(&mut self, pod: &PodInfo) {
         self.added.retain(|(moved, _)| moved.uid != pod.uid);
         self.removed.insert(pod.uid.clone());

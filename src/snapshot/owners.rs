@@ -7,7 +7,7 @@ use crate::model::{LabelSelector, PodKey, Str};
 /// A selector that is a plain map of labels.
 pub type MapSelector = BTreeMap<Str, Str>;
 
-/// What selects pods, by namespace and name.
+/// The pod selectors of Services and controllers, by the namespace and name of the object.
 #[derive(Clone, Debug, Default)]
 pub struct Owners {
     pub services: BTreeMap<PodKey, MapSelector>,

@@ -1,11 +1,11 @@
-//! Values of some of the nodes, in the order of the nodes.
+//! A sparse map from nodes to values, sorted by node index.
 
 use super::node_set::NodeIndex;
 
 /// A value for each of some nodes; all others have the default, which is not stored.
 ///
-/// Mostly a handful of nodes, at worst all of them, and read far more often than changed: hence a
-/// sorted column, which is walked at the speed of memory.
+/// It usually has a few nodes, at worst all, and is read far more often than changed. So it is a
+/// sorted vector, which is fast to scan.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PerNode<T> {
     entries: Vec<(NodeIndex, T)>,
@@ -45,7 +45,7 @@ impl<T: Copy + Default + PartialEq> PerNode<T> {
         }
     }
 
-    /// Puts together values that come in any order, several for one node among them.
+    /// Builds the map from unsorted entries. `add` merges the values of entries for the same node.
     pub(super) fn gather(mut found: Vec<(NodeIndex, T)>, add: impl Fn(&mut T, T)) -> Self {
         found.sort_unstable_by_key(|(node, _)| *node);
         found.dedup_by(|(later, more), (earlier, sum)| {

@@ -7,7 +7,7 @@ use super::{NodeIndex, PodInfo, Snapshot};
 use crate::model::Str;
 
 impl Snapshot {
-    /// Puts a pod on a node. A pod of the same uid leaves its place first.
+    /// Puts a pod on a node. It replaces any placed pod with the same uid.
     pub fn place(&mut self, pod: Arc<PodInfo>, node_name: &Str) {
         let pod = self.as_counted_on(pod, node_name);
         let placed = self.pods.get(&pod.uid).filter(|old| self.nodes.name(old.node) == node_name);
@@ -16,7 +16,7 @@ impl Snapshot {
         }
 
         self.remove_pod(&pod.uid);
-        // A node that is not known yet has no labels, so that the topology stays as it is.
+        // A node that is not known yet has no labels, so the cached topology stays valid.
         let node = self.nodes.place_of(node_name);
         if !self.nodes.columns.add(node, &pod.template.usage) {
             self.nodes.inexact.insert(node);
@@ -43,7 +43,8 @@ impl Snapshot {
         Some(pod)
     }
 
-    /// Most updates of a pod only change its status. The sums and indexes stay as they are then.
+    /// Replaces a pod without touching the sums and indexes. This is enough for most updates, which
+    /// change only the status.
     fn update_in_place(&mut self, pod: Arc<PodInfo>, node: NodeIndex) {
         if let Some(old) = self.pods.replace(pod.clone()) {
             self.leave_groups(&old, node);
@@ -88,7 +89,8 @@ impl Snapshot {
         }
     }
 
-    /// Counts what pods take of resources that no node offered before.
+    /// Adds the requests of all placed pods to the columns from position `first` on. These columns
+    /// are for resources that no node offered before.
     pub(super) fn count_resources_from(&mut self, first: usize) {
         if self.nodes.columns.resources_len() == first {
             return;
@@ -100,7 +102,7 @@ impl Snapshot {
         }
     }
 
-    /// Adds up the pods of a node of which a sum had left its range.
+    /// Recomputes the sums of a node from its pods, after one of the sums has overflowed.
     fn sum_anew(&mut self, node: NodeIndex) {
         self.nodes.columns.clear_requested(node);
         let mut exact = true;
@@ -117,8 +119,8 @@ impl Snapshot {
     }
 }
 
-/// Whether two versions of a pod agree in all that the sums of a node, [`Snapshot::count`] and the
-/// indexes of pods read.
+/// Whether two versions of a pod are equal in all fields that the resource sums,
+/// [`Snapshot::count`] and the pod indexes depend on.
 fn count_alike(old: &PodInfo, new: &PodInfo) -> bool {
     old.key == new.key
         && old.labels == new.labels
@@ -147,7 +149,8 @@ mod tests {
         cluster.place(Arc::new(PodInfo::new(pod)), &pod.spec.node_name);
     }
 
-    /// What a cluster remembers about the pod `a`, apart from the pod itself.
+    /// Describes the indexes and sums that the pod `a` affects, so that two snapshots can be
+    /// compared.
     fn counts(cluster: &Snapshot) -> String {
         let labelled = cluster.pods.labelled(&"app".into(), &"two".into()).is_some();
         let owned = cluster.pods.owned_by(&cluster.pod("a").map(owner_uid).unwrap()).count();

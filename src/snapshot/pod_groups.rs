@@ -7,8 +7,8 @@ use super::{PodInfo, Snapshot};
 use crate::api::{Change, PodGroup, PodGroupSpec};
 use crate::model::{PodKey, Str};
 
-/// The most pods of one group that get their nodes in one step. Nothing else is decided meanwhile:
-/// in a cluster of 5,000 nodes, about 0.1 s.
+/// The most pods of one PodGroup that are scheduled in one step. The step blocks all other
+/// scheduling, for about 0.1 s in a cluster of 5,000 nodes.
 pub const GANG_PODS_MAX: usize = 512;
 
 /// All PodGroups, and all pods that name one.
@@ -21,9 +21,9 @@ pub struct PodGroups {
 /// The pods of a group.
 #[derive(Debug, Default)]
 struct PodGroupMembers {
-    /// Those without a node, by uid.
+    /// The pods without a node, by uid.
     waiting: BTreeMap<Str, Arc<PodInfo>>,
-    /// How many have a node.
+    /// How many pods have a node.
     placed: usize,
 }
 
@@ -32,7 +32,7 @@ struct PodGroupMembers {
 pub struct Gang {
     /// How many pods must have a node.
     pub min_count: usize,
-    /// How many have one.
+    /// How many pods have a node already.
     pub placed: usize,
     /// The priority of the group, if it has one.
     pub priority: Option<i32>,
@@ -48,7 +48,7 @@ impl Snapshot {
 }
 
 impl PodGroups {
-    /// Takes in a change of a group. Returns whether its spec has changed.
+    /// Applies the change of a PodGroup. Returns whether its spec has changed.
     pub(super) fn apply(&mut self, change: Change<PodGroup>) -> bool {
         let key = change.key();
         match change {
@@ -74,13 +74,14 @@ impl PodGroups {
         members.map(|members| members.waiting.values().cloned().collect()).unwrap_or_default()
     }
 
-    /// Whether a group has exactly as many pods as it needs. With one less, all of them would wait.
+    /// Whether a PodGroup has exactly its minimum number of pods. With one pod fewer, none of them
+    /// could be scheduled.
     pub fn is_just_complete(&self, key: &PodKey) -> bool {
         let min_count = self.specs.get(key).and_then(min_count);
         min_count.is_some_and(|min_count| self.pods_of(key) == min_count)
     }
 
-    /// Why a pod cannot be placed before its group has changed.
+    /// Returns why a pod must wait for its PodGroup: the group is unknown, or has too few pods.
     pub fn gate(&self, pod: &PodInfo) -> Option<String> {
         let key = pod.pod_group()?;
         let name = &key.name;
@@ -94,7 +95,7 @@ impl PodGroups {
         Some(format!("PodGroup {name:?} has {pods} of the {needed} pods that it needs"))
     }
 
-    /// Something that the group of a pod asks for and that is not supported.
+    /// Returns a message if the pod's PodGroup asks for something that Quorate does not support.
     pub fn unsupported(&self, pod: &PodInfo) -> Option<String> {
         let key = pod.pod_group()?;
         let spec = self.specs.get(&key)?;
@@ -120,7 +121,8 @@ impl PodGroups {
         })
     }
 
-    /// The group of a pod, if more of its pods must be placed before this pod can get a node alone.
+    /// Returns the pod's gang, if fewer than its minimum number of pods have a node. The pod must
+    /// then be scheduled together with the others.
     pub fn gang(&self, pod: &PodInfo) -> Option<Gang> {
         let key = pod.pod_group()?;
         let spec = self.specs.get(&key)?;
@@ -129,7 +131,7 @@ impl PodGroups {
         Some(Gang { min_count, placed, priority: spec.priority, waiting: self.waiting(&key) })
     }
 
-    /// A pod waits for a node, or has changed while it waits.
+    /// Adds a pending pod to its PodGroup, or updates the pod.
     pub(super) fn set_waiting(&mut self, pod: &Arc<PodInfo>) {
         if let Some(key) = pod.pod_group() {
             let members = self.members.entry(key).or_default();
@@ -137,19 +139,19 @@ impl PodGroups {
         }
     }
 
-    /// A pod no longer waits.
+    /// Removes a pod from the pending pods of its PodGroup.
     pub(super) fn unset_waiting(&mut self, pod: &PodInfo) {
         self.change(pod, |members| _ = members.waiting.remove(&pod.uid));
     }
 
-    /// A pod has a node.
+    /// Increases the number of placed pods in the pod's PodGroup.
     pub(super) fn place(&mut self, pod: &PodInfo) {
         if let Some(key) = pod.pod_group() {
             self.members.entry(key).or_default().placed += 1;
         }
     }
 
-    /// A pod has left its node.
+    /// Decreases the number of placed pods in the pod's PodGroup.
     pub(super) fn remove(&mut self, pod: &PodInfo) {
         self.change(pod, |members| members.placed = members.placed.saturating_sub(1));
     }
@@ -168,7 +170,7 @@ impl PodGroups {
     }
 }
 
-/// How many pods must be placed together; none for a group without such a number.
+/// Returns how many pods must be placed together, or None if the PodGroup has no gang policy.
 fn min_count(spec: &PodGroupSpec) -> Option<usize> {
     let gang = spec.scheduling_policy.gang.as_ref()?;
     Some(usize::try_from(gang.min_count).unwrap_or(0))

@@ -1,20 +1,20 @@
-//! Finds what may concern a pod by its namespace and one label that it would have to carry.
+//! An index that finds the selectors which may match a pod, by the pod's namespace and labels.
 
 use rustc_hash::FxHashMap;
 
 use crate::model::{Labels, Str};
 
-/// Numbered entries, each filed under what a pod must have to be concerned: a namespace, a label,
-/// both, or neither.
+/// An index of numbered entries, such as selectors. Each entry is filed under what a pod needs to
+/// match it: a namespace, one label, both, or neither.
 ///
-/// Of several labels that an entry demands it is filed under the one with the fewest entries so
-/// far: `app=postgres` may stand in a thousand selectors, and `cluster=orders` in one.
+/// An entry that requires several labels is filed under the label with the fewest entries so far.
+/// For example, `app=postgres` may be in a thousand selectors, and `cluster=orders` in only one.
 #[derive(Debug, Default)]
 pub(super) struct PodIndex {
     namespaces: FxHashMap<Option<Str>, IndexEntries>,
 }
 
-/// Where an entry is filed.
+/// The namespace and the label under which an entry is indexed. They are needed to remove it.
 #[derive(Clone, Debug)]
 pub(super) struct Filing {
     namespace: Option<Str>,
@@ -28,7 +28,8 @@ struct IndexEntries {
 }
 
 impl PodIndex {
-    /// Files an entry for pods of the namespace, or of all of them, that carry all of the labels.
+    /// Adds an entry that matches only pods with all these labels in `namespace`. None means any
+    /// namespace.
     pub(super) fn insert<'a>(
         &mut self,
         namespace: Option<&Str>,
@@ -67,7 +68,7 @@ impl PodIndex {
         }
     }
 
-    /// Every entry that may concern a pod with these labels, once.
+    /// Returns each entry that may match a pod with this namespace and these labels, once.
     pub(super) fn candidates<'a>(
         &'a self,
         namespace: &Str,
@@ -81,7 +82,7 @@ impl PodIndex {
 
 impl IndexEntries {
     fn candidates<'a>(&'a self, labels: &'a Labels) -> impl Iterator<Item = usize> + 'a {
-        // Without a single filed label there is nothing to look up.
+        // Skip the lookups if no entry is indexed by a label.
         let labels = (!self.by_label.is_empty()).then(|| labels.iter());
         let filed = labels
             .into_iter()

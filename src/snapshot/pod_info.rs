@@ -14,21 +14,21 @@ use crate::api::wait::WaitRecord;
 use crate::groups::Software;
 use crate::model::{Labels, PodKey, Resources, Str};
 
-/// A pod, decoded once: what it asks for, and what it takes away from its node.
+/// A pod, converted once to the form that decisions read, with its requests and its usage.
 ///
-/// There are many of them: what they have in common with others they share.
+/// A cluster has many pods, so they share equal parts to save memory.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PodInfo {
     pub key: PodKey,
     pub uid: Str,
     pub resource_version: Str,
     pub generation: i64,
-    /// When it was created, in seconds; 0 if that is not known.
+    /// When the pod was created, in Unix seconds. 0 if that is not known.
     pub created: u32,
     pub labels: Labels,
     /// The node that the pod is bound to; empty while it is not.
     pub node_name: Str,
-    /// The node that was set aside for the pod; empty if none.
+    /// The pod's `status.nominatedNodeName`. Empty if it has none.
     pub nominated_node: Str,
     pub terminating: bool,
     /// It is terminating because a scheduler has preempted it.
@@ -42,20 +42,21 @@ pub struct PodInfo {
     /// Its kubelet reports that its main container runs, whether it is ready or not.
     pub running: bool,
     pub start_failure: Option<StartFailure>,
-    /// When it started, in seconds. A pod that has not started yet counts as the newest of all.
+    /// When the pod started, in Unix seconds. It is `u32::MAX` if the pod has not started, so that
+    /// the pod sorts as the newest.
     pub started: u32,
-    /// Succeeded and Failed pods hold nothing any more.
+    /// Whether the pod's phase is Succeeded or Failed. Such a pod uses no resources.
     pub terminal: bool,
     pub template: Arc<Template>,
     pub volumes: Arc<[PodVolume]>,
-    /// The spec as decoded. Empty for bound pods, of which nobody reads it.
+    /// The spec of a pending pod. For a bound pod it is empty, because no code needs it.
     pub spec: Arc<api::PodSpec>,
-    /// Reason and message of the condition PodScheduled=False, where it stands on the pod.
+    /// The reason and the message of the condition PodScheduled=False, if the pod has it.
     pub unscheduled: Option<Arc<(Str, Str)>>,
-    /// What was too large to be kept.
+    /// Describes the part of the pod that was dropped because it exceeded Quorate's size limits.
     pub excess: Option<Str>,
-    /// How much its annotations take, keys and values together. 0 for bound pods, of which nobody
-    /// reads it.
+    /// The total size of the keys and values of a pending pod's annotations. For a bound pod it is
+    /// 0, because no code needs it.
     pub annotation_bytes: u32,
 }
 
@@ -74,20 +75,22 @@ pub struct Template {
     pub(crate) software: Option<Arc<Software>>,
     pub(crate) mobility: Mobility,
     pub(crate) containers: Arc<[ContainerSize]>,
-    /// Whether some of their requests or limits are the defaults of a LimitRange.
+    /// Whether some requests or limits of the containers are defaults from a LimitRange.
     pub(crate) has_defaults: bool,
-    /// The few pods that have waited for a safer domain do not share their templates.
+    /// The record of the pod's wait for a safer failure domain. The few pods that have one cannot
+    /// share their `Template` with other pods.
     pub(crate) wait: Option<Arc<WaitRecord>>,
     /// Whether the pod ends when its work is done.
     pub runs_once: bool,
     /// What the pod asks for.
     pub requests: Resources,
-    /// What the pod counts when NodeResourcesFit scores. None for bound pods, of which nobody reads
-    /// it.
+    /// The requests that NodeResourcesFit uses to score nodes for a pending pod. None for a bound
+    /// pod, because no code needs them.
     pub scored_requests: Option<Resources>,
-    /// What the pod takes away from its node.
+    /// The resources that the pod occupies on its node.
     pub usage: Usage,
-    /// The same from Kubernetes 1.38 on, for the few pods for which it can differ.
+    /// The pod's usage as Kubernetes 1.38 and later compute it. It is set only for the few pods for
+    /// which it can differ from `usage`.
     pub(crate) usage_since_1_38: Option<Box<Usage>>,
     pub terms: PodTerms,
     pub host_ports: Vec<HostPort>,
@@ -105,7 +108,7 @@ pub struct HostPort {
 pub const DISRUPTION_TARGET: &str = "DisruptionTarget";
 pub const PREEMPTION_BY_SCHEDULER: &str = "PreemptionByScheduler";
 
-/// What pods without a spec share.
+/// The empty spec that all bound pods share.
 static NO_SPEC: LazyLock<Arc<api::PodSpec>> = LazyLock::new(Arc::default);
 
 impl PodInfo {
@@ -147,7 +150,7 @@ impl PodInfo {
         }
     }
 
-    /// Whether a change is one that placement may depend on.
+    /// Whether two versions of a pod differ in a field that can affect where the pod is placed.
     pub fn differs_for_placement(&self, other: &Self) -> bool {
         self.labels != other.labels
             || self.spec != other.spec
@@ -155,7 +158,7 @@ impl PodInfo {
             || self.template.requests != other.template.requests
     }
 
-    /// Whether a change of a pod that stands on a node may matter to pods that wait.
+    /// Whether the change of a placed pod since `before` can affect pending pods.
     pub fn concerns_others(&self, before: &Self) -> bool {
         self.labels != before.labels
             || self.terminating != before.terminating
@@ -167,12 +170,12 @@ impl PodInfo {
         jiff::Timestamp::from_second(self.created.into()).ok().filter(|_| self.created > 0)
     }
 
-    /// When its kubelet has accepted it.
+    /// Returns when the kubelet accepted the pod (`status.startTime`), if it has.
     pub(crate) fn start_time(&self) -> Option<jiff::Timestamp> {
         jiff::Timestamp::from_second(self.started.into()).ok().filter(|_| self.started < u32::MAX)
     }
 
-    /// The names of the claims that the pod names itself.
+    /// Returns the names of the pod's claims, without those of ephemeral volumes.
     pub fn named_claims(&self) -> impl Iterator<Item = &Str> {
         self.volumes.iter().filter_map(|volume| match volume {
             PodVolume::Claim(name) => Some(name),
@@ -180,7 +183,8 @@ impl PodInfo {
         })
     }
 
-    /// For the pod that replaces this one: the claim of an ephemeral volume goes with its pod.
+    /// Removes the ephemeral volumes, to model the pod's replacement. Their claims are deleted
+    /// together with the old pod.
     pub(crate) fn drop_ephemeral_volumes(&mut self) {
         let kept = self.volumes.iter().filter(|volume| !matches!(volume, PodVolume::Ephemeral(_)));
         self.volumes = kept.cloned().collect();
@@ -192,7 +196,7 @@ impl PodInfo {
         Some(PodKey::new(self.key.namespace.clone(), name.clone()))
     }
 
-    /// Whether an object of this kind controls it.
+    /// Whether the pod's controller is of this kind.
     pub fn is_of(&self, kind: &str) -> bool {
         self.template.owner.as_ref().is_some_and(|owner| &*owner.kind == kind)
     }
@@ -204,17 +208,19 @@ impl PodInfo {
         set.name.strip_suffix(&**hash)?.strip_suffix('-')
     }
 
-    /// The uid that the API server has given it. A pod that does not exist has its name instead.
+    /// Returns the uid that the API server gave the pod. Returns None for a pod that does not exist
+    /// in the cluster, whose `uid` field holds its name.
     pub(crate) fn stored_uid(&self) -> Option<&str> {
         (*self.uid != *self.key.to_string()).then_some(&self.uid)
     }
 
-    /// Whether it keeps data that outlives it.
+    /// Whether the pod mounts a claim, other than that of an ephemeral volume.
     pub fn has_claims(&self) -> bool {
         self.named_claims().next().is_some()
     }
 
-    /// The disks in its own spec for which it may have to fight.
+    /// Returns the pod's inline disks that can conflict with the disks of other pods on the same
+    /// node.
     pub fn disks(&self) -> impl Iterator<Item = &Exclusive> {
         self.volumes.iter().filter_map(|volume| match volume {
             PodVolume::Disk(disk) => disk.exclusive.as_ref(),
@@ -261,7 +267,8 @@ fn seconds(time: jiff::Timestamp) -> u32 {
     u32::try_from(time.as_second()).unwrap_or(0)
 }
 
-/// The condition Ready decides. Without it, the conditions that lead up to it do.
+/// Whether the pod's Ready condition is not True. If the pod lacks that condition, ContainersReady
+/// or else Initialized is used.
 fn is_unready(pod: &api::Pod) -> bool {
     ["Ready", "ContainersReady", "Initialized"]
         .into_iter()
@@ -282,7 +289,8 @@ fn unscheduled(pod: &api::Pod) -> Option<Arc<(Str, Str)>> {
     Some(Arc::new((condition.reason.clone(), condition.message.clone())))
 }
 
-/// Ports of containers and sidecars; plain init containers are gone before the others run.
+/// Returns the host ports of the containers and sidecars. Plain init containers are skipped,
+/// because they end before the others start.
 fn host_ports(spec: &api::PodSpec) -> Vec<HostPort> {
     let sidecars =
         spec.init_containers.iter().filter(|c| c.restart_policy.as_deref() == Some("Always"));
@@ -302,12 +310,13 @@ impl HostPort {
         }
     }
 
-    /// Whether both claims cannot stand on one node: a wildcard address meets every address.
+    /// Whether two host ports cannot be used on the same node. A wildcard address conflicts with
+    /// every address.
     pub fn conflicts_with(&self, other: &HostPort) -> bool {
         self.port == other.port && self.protocol == other.protocol && self.meets(&other.ip)
     }
 
-    /// Whether the address and another are one, or one of them stands for all.
+    /// Whether this port's address equals `ip`, or either of them is the wildcard `0.0.0.0`.
     pub(super) fn meets(&self, ip: &Str) -> bool {
         self.ip == *ip || &*self.ip == "0.0.0.0" || &**ip == "0.0.0.0"
     }

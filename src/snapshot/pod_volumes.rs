@@ -12,22 +12,22 @@ use crate::model::Str;
 pub enum PodVolume {
     /// The name of a claim.
     Claim(Str),
-    /// The name of the claim that is made for the pod alone.
+    /// The name of the claim of a generic ephemeral volume.
     Ephemeral(Str),
-    /// A disk that the pod names itself.
+    /// A disk that is declared inline in the pod's spec.
     Disk(Box<Disk>),
 }
 
-/// A disk that stands in a pod's own spec.
+/// A disk that is declared inline in a pod's spec, without a claim.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Disk {
-    /// As what driver's volume it counts, if it was once served by Kubernetes itself.
+    /// The disk as its CSI driver sees it, if it uses a migrated in-tree plugin.
     pub in_tree: Option<InTree>,
-    /// What cannot be used by two pods of a node at will.
+    /// Set if the disk is of a kind that two pods on one node cannot always share.
     pub exclusive: Option<Exclusive>,
 }
 
-/// A disk that pods on one node may have to fight for.
+/// A disk of a kind that two pods on the same node cannot always share.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Exclusive {
     Gce(GcePersistentDisk),
@@ -57,7 +57,7 @@ impl PodVolume {
             .then(|| Self::Disk(Box::new(Disk { in_tree, exclusive })))
     }
 
-    /// The claim behind the volume, and whether it is made for the pod alone.
+    /// Returns the name of the volume's claim, and whether the volume is ephemeral.
     pub fn claim(&self) -> Option<(&Str, bool)> {
         match self {
             Self::Claim(name) => Some((name, false)),
@@ -75,7 +75,7 @@ impl Exclusive {
         gce.or_else(aws).or_else(iscsi).or_else(|| volume.rbd.clone().map(Self::Rbd))
     }
 
-    /// Whether one node cannot serve both.
+    /// Whether two pods with these disks cannot run on the same node.
     pub fn conflicts_with(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Gce(one), Self::Gce(two)) => {

@@ -1,4 +1,4 @@
-//! The pods that stand on nodes, found by uid, by label and by namespace.
+//! The pods that have a node, indexed by uid, by label and by namespace.
 
 use std::hash::BuildHasher;
 use std::sync::Arc;
@@ -9,14 +9,14 @@ use super::node_set::NodeIndex;
 use super::pod_info::PodInfo;
 use crate::model::Str;
 
-/// The pods that stand on nodes.
+/// All pods that are bound to a node or assumed on one.
 #[derive(Debug, Default)]
 pub(super) struct Pods {
     placed: Vec<Option<PlacedPod>>,
     free: Vec<PodSlot>,
     by_uid: FxHashMap<Str, PodSlot>,
-    /// The pods that carry a label or have an owner, by a hash, which is shorter. Who looks at the
-    /// pods tells apart what collides.
+    /// The pods with each label or owner. The key is a hash, to save memory. Hashes can collide, so
+    /// callers must check the pods that they find.
     by_label: FxHashMap<u64, PodSlots>,
     by_namespace: FxHashMap<Str, PodSlots>,
 }
@@ -27,18 +27,18 @@ pub(super) struct PlacedPod {
     pub(super) node: NodeIndex,
 }
 
-/// The dense position of a pod among those that stand on nodes.
+/// The index of a pod in the list of placed pods.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct PodSlot(u32);
 
-/// Pods that have something in common: mostly the members of one small group.
+/// A set of pod slots, such as the pods with one label. Most sets are small, and are stored inline.
 #[derive(Debug)]
 pub(super) enum PodSlots {
     Few { len: u8, places: [PodSlot; FEW] },
     Many(Box<FxHashSet<PodSlot>>),
 }
 
-/// As many places as take no more room than the pointer to a set with its tag.
+/// How many slots are stored inline. So many take no more memory than the variant with a boxed set.
 const FEW: usize = 3;
 
 impl Pods {
@@ -54,12 +54,13 @@ impl Pods {
         self.by_uid.len()
     }
 
-    /// All of them, in no particular order.
+    /// Returns all placed pods, in no particular order.
     pub(super) fn iter(&self) -> impl Iterator<Item = &PlacedPod> {
         self.placed.iter().flatten()
     }
 
-    /// Among others the pods that carry a label.
+    /// Returns the pods with this label. After a hash collision, the result includes other pods
+    /// too.
     pub(super) fn labelled(&self, key: &Str, value: &Str) -> Option<&PodSlots> {
         self.by_label.get(&hash(key, value))
     }
@@ -90,8 +91,8 @@ impl Pods {
         place
     }
 
-    /// Replaces the pod of the same uid, and returns it. Both have the same labels, owner and
-    /// namespace.
+    /// Replaces the pod with the same uid, and returns the old one. Both must have the same labels,
+    /// owner and namespace, because the indexes are not updated.
     pub(super) fn replace(&mut self, pod: Arc<PodInfo>) -> Option<Arc<PodInfo>> {
         let place = self.by_uid.get(&pod.uid)?;
         let placed = self.placed.get_mut(place.index())?.as_mut()?;
@@ -121,7 +122,7 @@ impl Pods {
     }
 }
 
-/// The owner of a pod is found as if it were a label with this key, which no label can have.
+/// The label key under which pods are indexed by their owner's uid. No real label has an empty key.
 const OWNER: Str = arcstr::literal!("");
 
 fn owner_of(pod: &PodInfo) -> Option<&Str> {
@@ -139,7 +140,7 @@ fn hash(key: &Str, value: &Str) -> u64 {
 
 impl PodSlot {
     fn from_usize(position: usize) -> Self {
-        // So many pods are no cluster that we serve.
+        // No cluster has four billion pods, so the slot always fits.
         Self(u32::try_from(position).unwrap_or(u32::MAX))
     }
 
@@ -166,7 +167,7 @@ impl PodSlots {
 
     fn insert(&mut self, place: PodSlot) {
         match self {
-            // Two labels of one pod may collide.
+            // The slot can be here already, if two labels of one pod have the same hash.
             Self::Few { len, places } if places[..usize::from(*len)].contains(&place) => {}
             Self::Few { len, places } if usize::from(*len) < FEW => {
                 places[usize::from(*len)] = place;

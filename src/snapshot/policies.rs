@@ -6,40 +6,40 @@ use crate::api::{Change, ClusterPlacementPolicy, Object, PlacementPolicy, Placem
 use crate::groups::{Catalogue, PolicyError};
 use crate::model::PodKey;
 
-/// All policies, and what groups are without them.
+/// All placement policies, and the presets that they are applied on top of.
 #[derive(Debug, Default)]
 pub struct Policies {
-    /// None where no profile knows groups.
+    /// The presets, without any policy. None if no scheduler profile uses replica groups.
     presets: Option<Catalogue>,
     own: BTreeMap<PodKey, PlacementPolicy>,
     cluster: BTreeMap<PodKey, ClusterPlacementPolicy>,
     refused: BTreeMap<PodKey, PolicyError>,
-    /// They have changed since groups were last found by them.
+    /// Whether policies or presets have changed since the groups were last computed.
     changed: bool,
 }
 
 impl Policies {
-    /// What groups are without policies; none where nobody asks for groups.
+    /// Sets the presets that apply without policies. None turns replica groups off.
     pub(super) fn set_presets(&mut self, presets: Option<Catalogue>) {
         self.presets = presets;
         self.changed = true;
     }
 
-    /// Returns whether the change may change groups.
+    /// Applies the change of a PlacementPolicy. Returns whether groups may be affected.
     pub(super) fn set_own(&mut self, change: Change<PlacementPolicy>) -> bool {
         let has_changed = apply(&mut self.own, change, |policy| &policy.spec);
         self.changed |= has_changed;
         has_changed
     }
 
-    /// Returns whether the change may change groups.
+    /// Applies the change of a ClusterPlacementPolicy. Returns whether groups may be affected.
     pub(super) fn set_cluster(&mut self, change: Change<ClusterPlacementPolicy>) -> bool {
         let has_changed = apply(&mut self.cluster, change, |policy| &policy.spec);
         self.changed |= has_changed;
         has_changed
     }
 
-    /// Whether groups are found at all.
+    /// Whether pods are assigned to replica groups at all. Otherwise policies have no effect.
     pub fn are_used(&self) -> bool {
         self.presets.is_some()
     }
@@ -59,7 +59,8 @@ impl Policies {
             .min_by_key(|policy| policy.metadata.creation_timestamp)
     }
 
-    /// The policies of a namespace, or those of the cluster, by name.
+    /// Returns the keys of all ClusterPlacementPolicies if `of_cluster` is true, and else of all
+    /// PlacementPolicies.
     pub fn known(&self, of_cluster: bool) -> Vec<PodKey> {
         match of_cluster {
             true => self.cluster.keys().cloned().collect(),
@@ -85,7 +86,8 @@ impl Policies {
         self.refused.iter()
     }
 
-    /// The presets with the policies over them, if anything of it has changed.
+    /// Builds a new catalogue from the presets and the policies. Returns None if neither has
+    /// changed since the last call, or if there are no presets.
     pub(super) fn take_catalogue(&mut self) -> Option<Catalogue> {
         if !std::mem::take(&mut self.changed) {
             return None;
@@ -106,7 +108,8 @@ impl Policies {
     }
 }
 
-/// Takes in a change. Returns whether it may change groups: most changes are of the status.
+/// Applies the change of a policy to the map. Returns whether groups may be affected, which is not
+/// so if only the status has changed.
 fn apply<T: Object>(
     policies: &mut BTreeMap<PodKey, T>,
     change: Change<T>,

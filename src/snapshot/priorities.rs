@@ -26,7 +26,8 @@ impl Priorities {
 }
 
 impl View<'_> {
-    /// The nodes with pods of a lower priority. Pods that the overlay removes still count.
+    /// Returns the nodes that have a pod with a priority below `priority`. This includes pods that
+    /// the overlay removes.
     pub(crate) fn nodes_with_pods_below(&self, priority: i32) -> NodeSet {
         let placed = self.snapshot().priorities.0.range(..priority);
         let changed = self.changes().filter(|(pod, ..)| pod.template.priority < priority);

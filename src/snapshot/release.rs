@@ -1,7 +1,8 @@
 //! Which release of Kubernetes a cluster has, for the rules that differ between releases.
 //!
-//! The nodes tell: no kubelet may be newer than the API server. Unlike the server's own version,
-//! theirs is in each dump and recording, and a watch reports an upgrade.
+//! The release is read from the nodes, because no kubelet may be newer than the API server. Unlike
+//! the server's own version, the kubelet versions are in each dump and recording, and a watch
+//! reports an upgrade.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ impl Snapshot {
         if minor_release(node.kubelet_version()) < Some(38) {
             self.nodes_since_1_38.remove(name);
         } else if self.nodes_since_1_38.insert(name.clone()) {
-            // The pods of a node can be known before the node is.
+            // Pods can arrive before their node does. Recount their usage by the rules of 1.38.
             let index = self.nodes.place_of(name);
             let differs = |pod: &&Arc<PodInfo>| pod.template.usage_since_1_38.is_some();
             let pods: Vec<_> = self.view().pods_on(index).filter(differs).cloned().collect();
@@ -27,7 +28,7 @@ impl Snapshot {
         }
     }
 
-    /// The pod as the kubelet of this node counts it.
+    /// Returns the pod with its resource usage as the Kubernetes release of this node computes it.
     pub(super) fn as_counted_on(&self, pod: Arc<PodInfo>, node: &Str) -> Arc<PodInfo> {
         match pod.template.usage_since_1_38.as_deref() {
             Some(usage) if self.nodes_since_1_38.contains(node) => {

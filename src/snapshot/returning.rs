@@ -1,5 +1,5 @@
-//! The members that are between two pods. Their database lacks them now, but needs nobody in their
-//! place. A pending pod alone does not show this: it may be new, or have lost its node.
+//! Finds the members whose pod is being replaced. Their database lacks them for now, but they will
+//! return. A pending pod alone does not show this: it may be a new member, or have lost its node.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,25 +9,28 @@ use jiff::Timestamp;
 use super::{NODE_START_MAX, NodeIndex, Overlay, PodInfo, View};
 use crate::model::{PodKey, Str, later};
 
-/// The members that have their volumes, are between two pods, and have lost no node.
+/// The members whose pod is being replaced, and that still have their volumes and have lost no
+/// node.
 #[derive(Default)]
 pub(crate) struct Returning {
     /// The names of their pods.
     pub names: BTreeSet<Str>,
-    /// Puts those without a node on one that reaches their volumes.
+    /// An overlay that puts each such member without a node on a node that reaches its volumes.
     pub overlay: Overlay,
 }
 
 impl Returning {
-    /// When a pending pod has had the time for a new node. After that, it counts as stuck.
+    /// Returns until when a pending pod is expected to return. It gets as long as a new node takes
+    /// to start, and is considered stuck after that.
     pub(crate) fn until(pod: &PodInfo) -> Option<Timestamp> {
         pod.creation_time().map(|time| later(time, NODE_START_MAX))
     }
 }
 
 impl View<'_> {
-    /// The returning voters in the database of a pending pod. One without a pod needs a StatefulSet
-    /// that would create it now, or a hold in this view.
+    /// Returns the voters in a pending pod's database whose own pods are being replaced. A voter
+    /// without a pod is included only if its StatefulSet would create the pod now, or if this view
+    /// has a hold for it.
     pub(crate) fn returning_siblings(&self, pod: &PodInfo) -> Returning {
         let snapshot = self.snapshot();
         let groups = snapshot.groups();
@@ -68,8 +71,9 @@ impl View<'_> {
         returning
     }
 
-    /// A ready node that reaches the volumes of these claims. None if a volume is missing, or if
-    /// the member's `node` is lost. If that node is unknown, it may be any that went down lately.
+    /// Returns a ready or starting node that reaches the volumes of these claims. Returns None if a
+    /// volume is missing, or if the member's `node` is down. If `node` is unknown, any node that
+    /// reaches the volumes and went down recently is assumed to be the member's.
     fn place_of_return(
         &self,
         namespace: &Str,

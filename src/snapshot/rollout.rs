@@ -17,21 +17,24 @@ use crate::model::Str;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rollout {
     pub identity: Identity,
-    /// The value of [`BEFORE_REBUILD`].
+    /// The annotation [`BEFORE_REBUILD`], which saves the StatefulSet's settings while an etcd
+    /// member is rebuilt.
     pub before_rebuild: Option<Str>,
     pub(super) claims: Box<[NewClaim]>,
-    /// Those of the pod template, before any defaults.
+    /// The container sizes in the pod template, before any defaults are applied.
     pub containers: Box<[ContainerSize]>,
     /// How long a new pod has to be ready before the next one is replaced.
     pub min_ready: Duration,
     /// Pods with a lower ordinal are created from the current revision.
     first_updated: u64,
-    /// Both are empty until the controller has seen the last change.
+    /// This revision and `update_revision` are empty until the controller has observed the latest
+    /// spec.
     current_revision: Str,
     pub(super) update_revision: Str,
-    /// `spec.updateStrategy` as JSON text, which needs less memory than its value.
+    /// `spec.updateStrategy` as JSON text, which needs less memory than a parsed value.
     strategy: Str,
-    /// Only commands keep the StatefulSet, and only if a pod differs from its template.
+    /// The whole StatefulSet. Only commands keep it, not the daemon, and only if one of its pods
+    /// differs from the template.
     pub(super) set: Option<Arc<StatefulSet>>,
 }
 
@@ -72,7 +75,7 @@ impl Rollout {
         Update::of(&self.strategy())
     }
 
-    /// Whether a partition keeps the pod with this name from the template.
+    /// Whether the partition of a rolling update keeps the pod with this name on the old revision.
     pub(crate) fn holds_back(&self, pod: &str) -> bool {
         ordinal(pod).is_some_and(|ordinal| u64::from(ordinal) < self.first_updated)
     }

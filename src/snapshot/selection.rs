@@ -15,7 +15,7 @@ impl View<'_> {
         nodes
     }
 
-    /// Those of these nodes that match a node affinity. Invalid terms match none.
+    /// Returns the nodes in `among` that match a node affinity. An invalid term matches no node.
     pub(crate) fn nodes_matching(&self, terms: &NodeTerms, among: &NodeSet) -> NodeSet {
         self.select(terms, among).unwrap_or_else(|| {
             let table = self.nodes();
@@ -26,7 +26,8 @@ impl View<'_> {
         })
     }
 
-    /// Of the labels that a node needs to match these terms, the one that tells most nodes apart.
+    /// Returns the most selective label that these terms require, with its allowed values. That is
+    /// a label that names a host, or else the label with the most distinct values among the nodes.
     pub(crate) fn rarest_label<'t>(&self, terms: &'t NodeTerms) -> Option<(&'t Str, &'t [Str])> {
         let first = terms.demanded_label()?;
         if is_label_of_host(first.0) {
@@ -48,7 +49,8 @@ impl View<'_> {
         })
     }
 
-    /// None if a term compares numbers or names of nodes, for which there are no columns.
+    /// Returns the nodes in `among` that match the terms, using the topology columns. Returns None
+    /// if a term compares numbers or node names, for which there are no columns.
     fn select(&self, terms: &NodeTerms, among: &NodeSet) -> Option<NodeSet> {
         let mut selected = NodeSet::default();
         for requirements in terms.requirements()? {

@@ -2,7 +2,7 @@
 
 use crate::api::Pod;
 
-/// The variants have the names of the reasons that a kubelet reports.
+/// Why a container does not start. The variants are named after the reasons that a kubelet reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StartFailure {
@@ -15,7 +15,8 @@ pub enum StartFailure {
 }
 
 impl StartFailure {
-    /// None if no container waits, or only as each one does at first.
+    /// Returns why a container of the pod does not start. Returns None if no container is waiting,
+    /// or if the reason is the normal `ContainerCreating`.
     pub(super) fn of(pod: &Pod) -> Option<Self> {
         Some(match &**pod.waiting_container()?.1 {
             "ContainerCreating" => return None,

@@ -1,4 +1,4 @@
-//! The pod and the claims that take the place of old ones: see [`crate::api::creation`].
+//! Predicts the pod and the claims that would replace deleted ones: see [`crate::api::creation`].
 
 use std::sync::Arc;
 
@@ -20,7 +20,8 @@ use crate::model::PodKey;
 /// The annotation of a pod whose requests the Vertical Pod Autoscaler has set.
 pub(crate) const VPA_UPDATES: &str = "vpaUpdates";
 
-/// What a claim template gives each pod. The name of the claim lacks that of the pod.
+/// The claim that a claim template creates for each pod. Its name is only the prefix, without the
+/// pod's name.
 #[derive(Clone, Debug)]
 pub(super) struct NewClaim {
     claim: ClaimInfo,
@@ -39,10 +40,11 @@ impl NewClaim {
 }
 
 impl Snapshot {
-    /// The successor of a pod. It keeps the uid, by which an overlay replaces the old pod.
+    /// Predicts the pod that would replace `old`. It keeps the uid, so that it replaces the old pod
+    /// in an overlay.
     ///
-    /// Only the old pod shows what webhooks and operators add, such as a sidecar. So that is kept,
-    /// unless the template has changed.
+    /// Only the old pod shows what webhooks and operators add, such as a sidecar. So the old spec
+    /// is kept, unless the template has changed.
     pub(crate) fn next_pod(&self, old: &Pod) -> Pod {
         let mut pod = old.created_again();
         pod.metadata.deletion_timestamp = None;
@@ -55,7 +57,7 @@ impl Snapshot {
                 if old.metadata.annotations.contains_key(VPA_UPDATES) {
                     copy_resources(&mut pod, &old.spec, |_, _| true);
                 }
-                // A dump can lack the PriorityClasses.
+                // Keep the old priority, because a dump can lack the PriorityClasses.
                 if ["", &old.spec.priority_class_name].contains(&&*pod.spec.priority_class_name) {
                     pod.spec.priority = old.spec.priority;
                 }
@@ -66,7 +68,8 @@ impl Snapshot {
                     pod.spec.scheduler_name = SCHEDULER_NAME.into();
                 }
             }
-            // The template still has the request for a device that was taken out of the pod.
+            // Quorate has removed a device request from this pod. Do not restore it from the
+            // template.
             Some(_) if self.gaps.devices.contains_key(&old.key()) => {}
             Some(new) => reset_resources(&mut pod, &new.spec),
             None => {}
@@ -75,7 +78,8 @@ impl Snapshot {
         pod
     }
 
-    /// The claim that a pod gets once `old` is deleted. What no template shows stays as it is.
+    /// Predicts the claim that a pod gets once `old` is deleted. Fields that no template or custom
+    /// resource shows are copied from `old`.
     pub(crate) fn next_claim(&self, pod: &PodInfo, old: &ClaimInfo) -> ClaimInfo {
         let prefix = old.key.name.strip_suffix(&*pod.key.name);
         let mut templates = self.rollout_of(pod).into_iter().flat_map(|set| &set.claims);
@@ -85,7 +89,8 @@ impl Snapshot {
         };
 
         let mut claim = ClaimInfo { key: old.key.clone(), uid: old.uid.clone(), ..new.claim };
-        // A dump can lack the classes, or have only the name of a template.
+        // A dump can lack the StorageClasses, or have only the name of a claim template. Then the
+        // old class and size are used.
         let is_partial = claim.size.is_none() || self.volumes.class(&old.class).is_none();
         if new.takes_default_class {
             let class = default_class(&self.default_classes).or(is_partial.then_some(&old.class));
@@ -106,7 +111,8 @@ impl Snapshot {
         Some(NewClaim { claim, takes_default_class })
     }
 
-    /// The claims that a pod would give up for new volumes, each with its successor.
+    /// Returns the claims that would be deleted to give a pod new volumes, each with its predicted
+    /// replacement.
     pub(crate) fn next_claims(&self, pod: &PodInfo) -> Vec<(&ClaimInfo, ClaimInfo)> {
         let claims = self.data_claims(pod).into_iter().filter_map(|name| {
             let old = self.volumes.claim(&PodKey::new(pod.key.namespace.clone(), name.clone()))?;
@@ -115,8 +121,8 @@ impl Snapshot {
         claims.collect()
     }
 
-    /// Keeps the StatefulSets that would replace a pod with a different one. All of them would take
-    /// too much memory.
+    /// Stores the StatefulSets whose template differs from one of their pods. Storing all
+    /// StatefulSets would take too much memory.
     pub(super) fn keep_templates(&mut self, objects: &Objects) {
         let sets: FxHashMap<_, _> = objects.stateful_sets.iter().map(|it| (it.key(), it)).collect();
         for pod in &objects.pods {
@@ -134,7 +140,9 @@ impl Snapshot {
         }
     }
 
-    /// None if the template is not kept, or a partition keeps the pod from it.
+    /// Builds the pod that the StatefulSet's current template would create in place of `old`.
+    /// Returns None if the template is not stored, or if a partition keeps the pod on the old
+    /// revision.
     fn pod_from_template(&self, old: &Pod) -> Option<Pod> {
         let name = &old.metadata.name;
         let rollout = self.rollouts.get(&set_of(old)?)?;
@@ -161,9 +169,9 @@ fn containers(spec: &PodSpec) -> impl Iterator<Item = &Container> {
     spec.containers.iter().chain(&spec.init_containers)
 }
 
-/// Takes back the defaults of an earlier LimitRange, and a resize to less than the template. Any
-/// other size may come from a webhook, which would set it again. A pod of the first generation was
-/// never resized.
+/// Resets a container's resources to those of the template in two cases: the pod has defaults from
+/// an earlier LimitRange, or it was resized to less than the template. Any other difference may
+/// come from a webhook, which would set it again. A pod with generation 1 was never resized.
 fn reset_resources(pod: &mut Pod, template: &PodSpec) {
     let annotations = &pod.metadata.annotations;
     if annotations.contains_key(VPA_UPDATES) {
@@ -178,7 +186,8 @@ fn reset_resources(pod: &mut Pod, template: &PodSpec) {
     });
 }
 
-/// Gives containers the resources of their namesakes in `from`, where `applies` holds for both.
+/// Copies to each container the resources of the container with the same name in `from`, if
+/// `applies` returns true for the pair.
 fn copy_resources(pod: &mut Pod, from: &PodSpec, applies: impl Fn(&Container, &Container) -> bool) {
     for container in pod.spec.containers.iter_mut().chain(&mut pod.spec.init_containers) {
         let other = containers(from).find(|it| it.name == container.name);

@@ -1,4 +1,4 @@
-//! The affinity terms of placed pods, found by the labels of a pod that they may speak of.
+//! An index of the affinity terms of placed pods. It finds the terms that match a given pod.
 
 use rustc_hash::FxHashMap;
 
@@ -9,7 +9,7 @@ use super::pod_info::PodInfo;
 use super::terms::{AffinityTerm, PodTerms};
 use crate::model::Labels;
 
-/// The four lists in which terms stand.
+/// The four lists of pod affinity terms that a pod can have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TermKind {
     RequiredAffinity,
@@ -18,15 +18,16 @@ pub enum TermKind {
     PreferredAntiAffinity,
 }
 
-/// The pods of one node that carry a term.
+/// The pods on one node that have a certain affinity term.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Carriers {
-    /// How many there are, or for a preferred term the sum of their weights.
+    /// The number of these pods for a required term, or the sum of their weights for a preferred
+    /// term.
     pub weight: i64,
     pods: i64,
 }
 
-/// All terms of placed pods; equal terms of several pods are one.
+/// The affinity terms of all placed pods. Equal terms of several pods are stored once.
 #[derive(Debug, Default)]
 pub(super) struct TermIndex {
     required_affinity: TermsOfKind,
@@ -40,7 +41,7 @@ struct TermsOfKind {
     by_term: FxHashMap<AffinityTerm, usize>,
     entries: Vec<Option<IndexedTerm>>,
     free: Vec<usize>,
-    /// Which terms may speak of a pod.
+    /// Finds the terms that may match a pod.
     index: PodIndex,
 }
 
@@ -52,7 +53,7 @@ struct IndexedTerm {
 }
 
 impl Carriers {
-    /// One pod that comes with a term of this weight, or goes.
+    /// Returns the change for one pod whose term has this weight. It is negative if the pod leaves.
     pub(super) fn one(weight: i64, comes: bool) -> Self {
         let sign = if comes { 1 } else { -1 };
         Self { weight: weight.saturating_mul(sign), pods: sign }
@@ -77,7 +78,8 @@ impl TermIndex {
         }
     }
 
-    /// Calls `visit` with every term of one kind that speaks of the pod, and who carries it.
+    /// Calls `visit` with every term of one kind that matches the pod, and with the nodes whose
+    /// pods have that term.
     pub(super) fn towards(
         &self,
         kind: TermKind,
@@ -149,7 +151,7 @@ impl TermsOfKind {
     }
 }
 
-/// All terms of a pod with what each counts: its weight, or 1 for one that is required.
+/// Returns all terms of a pod with their kind and weight. A required term has the weight 1.
 pub(super) fn weighted(terms: &PodTerms) -> impl Iterator<Item = (TermKind, i64, &AffinityTerm)> {
     let required = [
         (TermKind::RequiredAffinity, &terms.required_affinity),

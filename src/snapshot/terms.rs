@@ -6,10 +6,11 @@ use std::sync::Arc;
 use crate::api;
 use crate::model::{Labels, Selector, SelectorError, Str, compile_optional};
 
-/// The labels of the namespaces that there are.
+/// The labels of each known namespace, by its name.
 pub type Namespaces = BTreeMap<Str, Labels>;
 
-/// The namespaces that a term speaks of: the listed ones, and those whose labels match.
+/// The namespaces to which a term applies: the listed ones, and those whose labels match the
+/// selector.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NamespaceScope {
     pub names: Arc<BTreeSet<Str>>,
@@ -24,7 +25,7 @@ pub struct AffinityTerm {
     pub topology_key: Str,
 }
 
-/// A term that is wished for, with its weight.
+/// A preferred affinity or anti-affinity term, with its weight.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct WeightedTerm {
     pub weight: i64,
@@ -38,31 +39,31 @@ pub struct PodTerms {
     pub required_anti_affinity: Vec<AffinityTerm>,
     pub preferred_affinity: Vec<WeightedTerm>,
     pub preferred_anti_affinity: Vec<WeightedTerm>,
-    /// Why a list could not be read. Such a list stays empty.
+    /// The error, if a list of terms has an invalid selector. That list is left empty.
     pub error: Option<Str>,
 }
 
 impl NamespaceScope {
-    /// Just these namespaces.
+    /// Returns a scope with only these namespaces.
     pub fn of_names(names: BTreeSet<Str>) -> Self {
         Self { names: Arc::new(names), selector: Selector::nothing() }
     }
 
-    /// The namespace that is spoken of, if there can be no other.
+    /// Returns the namespace of a scope that can only ever contain that one namespace.
     pub(super) fn only_namespace(&self) -> Option<&Str> {
         let alone = self.names.len() == 1 && self.selector.is_nothing();
         self.names.first().filter(|_| alone)
     }
 
-    /// Whether this namespace is spoken of. Of one that is not known only its name can be, or all
-    /// namespaces together.
+    /// Whether the scope contains a namespace. A namespace that is not in `known` matches only if
+    /// the scope lists its name or selects all namespaces.
     pub fn contains_known(&self, namespace: &Str, known: &Namespaces) -> bool {
         self.names.contains(namespace)
             || self.selector.is_everything()
             || known.get(namespace).is_some_and(|labels| self.selector.matches(labels))
     }
 
-    /// Whether a namespace of this name and labels is spoken of.
+    /// Whether the scope contains a namespace with this name and these labels.
     pub fn contains(&self, namespace: &Str, labels: &Labels) -> bool {
         self.names.contains(namespace) || self.selector.matches(labels)
     }
@@ -83,7 +84,7 @@ impl AffinityTerm {
         })
     }
 
-    /// Whether the term speaks of a pod with these labels in this namespace.
+    /// Whether the term matches a pod with these labels in this namespace.
     pub fn matches(&self, namespace: &Str, namespace_labels: &Labels, labels: &Labels) -> bool {
         self.scope.contains(namespace, namespace_labels) && self.selector.matches(labels)
     }
@@ -98,7 +99,7 @@ impl PodTerms {
         let towards = &affinity.pod_affinity;
         let away = &affinity.pod_anti_affinity;
         let mut errors = Vec::new();
-        // The names of the lists are those that kube-scheduler gives to them.
+        // The errors name the lists as kube-scheduler does.
         if let Some(towards) = towards {
             let list = required(&towards.required, own_namespace);
             terms.required_affinity = read(list, "requiredAffinityTerms", &mut errors);
@@ -145,13 +146,14 @@ fn preferred(
     compiled.collect()
 }
 
-/// The list, or none of it and one more error.
+/// Returns the compiled terms. If compiling has failed, adds the error to `errors` and returns an
+/// empty list.
 fn read<T>(list: Result<Vec<T>, SelectorError>, name: &str, errors: &mut Vec<String>) -> Vec<T> {
     let mut list = list.unwrap_or_else(|error| {
         errors.push(format!("{name}: {error}"));
         Vec::new()
     });
-    // Most lists have one term, and stay as long as their pod.
+    // Most lists have one term and live as long as their pod, so free the spare capacity.
     list.shrink_to_fit();
     list
 }

@@ -18,14 +18,14 @@ pub struct TopologyColumn {
     values: Vec<Str>,
     by_value: FxHashMap<Str, Domain>,
     holders: NodeSet,
-    /// The nodes that have the key, domain by domain; those of each begin at its `starts`.
+    /// The nodes that have the key, sorted by domain. `starts` has the offset of each domain.
     nodes: Vec<NodeIndex>,
     starts: Vec<usize>,
-    /// The nodes of a large domain once more, as a set.
+    /// For each large domain, a second copy of its nodes as a bit set.
     sets: FxHashMap<Domain, NodeSet>,
 }
 
-/// A number for each domain of a column: 0, until something is added.
+/// A sum for each domain of a topology column. All sums start at 0.
 #[derive(Clone, Debug)]
 pub struct DomainSums {
     column: Arc<TopologyColumn>,
@@ -37,8 +37,9 @@ pub struct DomainSums {
 /// Marks a node that lacks the key.
 const NO_DOMAIN: u32 = u32::MAX;
 
-/// A domain with at least this share of all nodes is kept as a set too. Joining it to another then
-/// takes a word for 64 nodes, and all such sets of a column together take less than 8 bytes a node.
+/// A domain with at least 1/64 of all nodes is also stored as a bit set. Adding it to another set
+/// then takes one operation for 64 nodes. All such sets of a column take less than 8 bytes per
+/// node.
 const LARGE_DOMAIN_SHARE: usize = 64;
 
 impl Domain {
@@ -146,7 +147,7 @@ impl DomainSums {
         &self.column
     }
 
-    /// Adds to the domain of a node; nothing happens if the node lacks the key.
+    /// Adds `amount` to the sum of the node's domain. Does nothing if the node lacks the key.
     pub fn add(&mut self, node: NodeIndex, amount: i64) {
         let Some(domain) = self.column.domain(node) else {
             return;
@@ -170,31 +171,31 @@ impl DomainSums {
         self.sums.get(domain.index()).copied().unwrap_or(0)
     }
 
-    /// The number of a node's domain; 0 if the node lacks the key.
+    /// Returns the sum of the node's domain, or 0 if the node lacks the key.
     #[inline]
     pub fn at(&self, node: NodeIndex) -> i64 {
         self.column.domain(node).map_or(0, |domain| self.get(domain))
     }
 
-    /// The domains to which something was added, in that order. One whose number came back to 0
-    /// may stand here twice.
+    /// Returns the domains that `add` was called for, in order. A domain can appear more than once
+    /// if its sum was back at 0 in between.
     pub fn touched(&self) -> &[Domain] {
         &self.touched
     }
 
-    /// How many domains have another number than 0.
+    /// The number of domains whose sum is not 0.
     pub fn nonzero(&self) -> usize {
         self.nonzero
     }
 
-    /// Puts the nodes of all domains above `limit` into a set.
+    /// Adds to `into` the nodes of all domains whose sum is above `limit`.
     pub fn add_nodes_above(&self, limit: i64, into: &mut NodeSet) {
         let add = |domain: Domain| {
             if self.get(domain) > limit {
                 self.column.add_nodes(domain, into);
             }
         };
-        // Domains at 0 are above a negative limit.
+        // With a negative limit, untouched domains qualify too, because their sum is 0.
         if limit < 0 {
             self.column.domains().for_each(add);
         } else {

@@ -18,21 +18,25 @@ use crate::api::requests::Usage;
 use crate::groups::{Applies, GroupKey, Membership};
 use crate::model::{Labels, PodKey, Resources, Str};
 
-/// A cluster to decide on. Every question that an overlay may bear on takes it into account.
+/// The cluster as a decision sees it: a snapshot with an overlay of hypothetical changes. Methods
+/// include the overlay unless they say otherwise.
 #[derive(Debug)]
 pub struct View<'a> {
     snapshot: &'a Snapshot,
     overlay: Overlay,
-    /// The overlay's pods with their nodes; those that come count up, those that go count down.
+    /// The overlay's pods with their nodes. The flag is true for an added pod, and false for a
+    /// removed one.
     changes: Vec<(Arc<PodInfo>, NodeIndex, bool)>,
-    /// The groups of each of these pods, once they are needed. The snapshot does not know those of
-    /// the stand-in of a hold, and a burst of waiting members has hundreds.
+    /// The groups of each pod in `changes`, computed on first use. They are cached because the
+    /// snapshot does not know the groups of pods that represent holds, and a burst of pending
+    /// members has hundreds of these.
     groups_of_changes: Vec<OnceCell<Vec<Membership>>>,
-    /// The nodes that are supposed to be cordoned.
+    /// The nodes that this view treats as cordoned.
     cordons: NodeSet,
-    /// Claims that are supposed to be new, in place of those of the snapshot.
+    /// Hypothetical new claims, which replace the snapshot's claims of the same names.
     new_claims: Vec<Arc<ClaimInfo>>,
-    /// The pods that are supposed to be down, although the status of their budgets counts them.
+    /// The pods that this view treats as down, although the status of their budgets still counts
+    /// them as healthy.
     disrupted: Option<Arc<Disrupted>>,
     /// Shuffles equally important victims of a preemption. Without it, their uids decide.
     victim_seed: Option<u64>,
@@ -99,12 +103,14 @@ impl<'a> View<'a> {
         )
     }
 
-    /// The domains of the last key, each named with those of the other keys that it lies in.
+    /// Returns each node's domain for the last key, prefixed with its domains for the other keys,
+    /// as in `zone-a/rack-1`.
     pub fn topology_path(&self, keys: &[Str]) -> Arc<TopologyColumn> {
         self.snapshot.topology_path(keys)
     }
 
-    /// The replica groups that a pod belongs to, or the member whose place it decides.
+    /// Returns the replica groups of a pod. A pod that is not a member, but mounts a member's
+    /// unbound claim, gets the groups of that member.
     pub fn memberships(&self, pod: &PodInfo) -> Vec<Membership> {
         let groups = &self.snapshot.groups;
         let own = match groups.of_known(&pod.uid) {
@@ -118,13 +124,14 @@ impl<'a> View<'a> {
         all
     }
 
-    /// The nodes with primaries, and how many each has. The overlay is left aside.
+    /// Returns the nodes with primaries, and how many each has. The overlay is ignored.
     pub fn primaries(&self) -> Vec<(NodeIndex, i64)> {
         let placed = self.snapshot.groups.primaries().iter();
         placed.map(|(node, count)| (*node, i64::from(*count))).collect()
     }
 
-    /// A group as it stands in this view; nothing if it has no member and nobody wants any.
+    /// Returns a group with the overlay's changes applied. For an unknown key, it starts from an
+    /// empty group.
     pub fn group(&self, key: &GroupKey) -> Cow<'a, Group> {
         let mut group = match self.snapshot.groups.get(key) {
             Some(group) => Cow::Borrowed(group),
@@ -148,12 +155,12 @@ impl<'a> View<'a> {
         group
     }
 
-    /// The labels of a namespace; none for one that is not known.
+    /// Returns the labels of a namespace. They are empty if the namespace is not known.
     pub fn namespace_labels(&self, name: &str) -> Labels {
         self.snapshot.namespace_labels(name)
     }
 
-    /// This view with more changes on top. They can remove a pod that this view has added.
+    /// Returns this view with more changes on top. These can remove a pod that this view has added.
     pub fn with(&self, more: Overlay) -> View<'a> {
         let mut overlay = self.overlay.clone();
         overlay.added.retain(|(pod, _)| !more.removed.contains(&pod.uid));
@@ -169,7 +176,8 @@ impl<'a> View<'a> {
         }
     }
 
-    /// This view after the budgets of these pods have noticed that they are down.
+    /// Returns this view as if the PodDisruptionBudgets had already noticed that these pods are
+    /// down.
     pub(crate) fn with_disrupted(self, pods: &Arc<Disrupted>) -> Self {
         Self { disrupted: Some(pods.clone()), ..self }
     }
@@ -204,13 +212,15 @@ impl<'a> View<'a> {
         self
     }
 
-    /// The nodes of `cordoning`. The node table does not show their cordons.
+    /// Returns the nodes that `cordoning` has cordoned in this view. The node table does not show
+    /// these cordons.
     pub(crate) fn cordons(&self) -> &NodeSet {
         &self.cordons
     }
 
-    /// The pod and this view after its own claims were deleted and created again. The pod loses the
-    /// claims whose new volume would not follow it, because they could be anywhere.
+    /// Returns the pod and this view as if the pod's data claims had been deleted and created
+    /// again. A new claim that does not wait for its first consumer is removed from the pod,
+    /// because its volume could be created anywhere.
     pub(crate) fn with_new_volumes(mut self, pod: PodInfo) -> (PodInfo, Self) {
         let volumes = &self.snapshot.volumes;
         let replaced = self.snapshot.data_claims(&pod);
@@ -253,11 +263,11 @@ impl<'a> View<'a> {
         self
     }
 
-    /// What changes if these pods leave their node. The pods that stay and have one of their host
-    /// ports lose this port.
+    /// Returns the overlay in which these pods leave their node. If a remaining pod has the same
+    /// host port as a leaving pod, the overlay removes that port from it.
     ///
-    /// kube-scheduler keeps the ports of a node as a set: once one pod with a port has left, the
-    /// port is free. A kubelet never runs two pods with the same port.
+    /// This imitates kube-scheduler, which keeps the ports of a node as a set: once one pod with a
+    /// port has left, the port is free. A kubelet never runs two pods with the same port.
     pub fn leaving(&self, pods: &[Arc<PodInfo>], node: NodeIndex) -> Overlay {
         let mut removed: BTreeSet<Str> = pods.iter().map(|pod| pod.uid.clone()).collect();
         let ports: BTreeSet<&HostPort> =
@@ -269,7 +279,8 @@ impl<'a> View<'a> {
         Overlay { added, removed, ..Overlay::default() }
     }
 
-    /// The nodes set aside for pods that this one has to yield to, with those pods.
+    /// Returns the nodes for which other pods of equal or higher priority are nominated, each with
+    /// these pods.
     pub fn nominated(&self, pod: &PodInfo) -> Vec<(NodeIndex, Vec<Arc<PodInfo>>)> {
         let nodes = self.snapshot.nominated.iter().filter_map(|(name, others)| {
             let node = self.nodes().find(name)?;
@@ -287,14 +298,15 @@ impl<'a> View<'a> {
         nodes.collect()
     }
 
-    /// This view with the pods that this one has to yield to on their nominated nodes.
+    /// Returns this view with the other nominated pods of equal or higher priority placed on their
+    /// nominated nodes.
     pub(crate) fn with_nominated(&self, pod: &PodInfo) -> View<'a> {
         let nominated = self.nominated(pod).into_iter();
         let added = nominated.flat_map(|(node, pods)| pods.into_iter().map(move |pod| (pod, node)));
         self.with(Overlay { added: added.collect(), ..Overlay::default() })
     }
 
-    /// The pods with claims that wait for a node and are managed by whoever manages this one.
+    /// Returns the other pending pods that have volumes and the same controller as this pod.
     pub fn waiting_siblings(&self, pod: &PodInfo) -> Vec<&'a Arc<PodInfo>> {
         let owned =
             pod.template.owner.as_ref().and_then(|_| self.snapshot.waiting.get(&manager(pod)));
@@ -307,7 +319,8 @@ impl<'a> View<'a> {
         others.filter(waits).collect()
     }
 
-    /// The other pods that wait for a node, controller by controller.
+    /// Returns the pending pods other than `pod`, grouped by controller. Pods that the overlay has
+    /// placed are left out.
     pub fn waiting<'b>(&'b self, pod: &'b PodInfo) -> impl Iterator<Item = &'a Arc<PodInfo>> + 'b {
         let all = self.snapshot.waiting.values().flat_map(BTreeMap::values);
         all.filter(move |other| {
@@ -316,12 +329,12 @@ impl<'a> View<'a> {
         })
     }
 
-    /// What nodes offer.
+    /// Returns the resource columns of all nodes, without the overlay's changes.
     pub fn columns(&self) -> &'a Columns {
         self.snapshot.nodes.columns()
     }
 
-    /// What pods take of a resource, node by node.
+    /// Returns the total requests for a resource on each node.
     pub fn requested(&self, resource: ResourceId) -> Cow<'a, [i64]> {
         let columns = self.columns();
         self.patched(columns.requested(resource), |usage| amount(columns, usage, resource))
@@ -332,12 +345,14 @@ impl<'a> View<'a> {
         self.patched(self.columns().pods(), |_| 1)
     }
 
-    /// The CPU that pods take in the eyes of scoring.
+    /// Returns the CPU requests on each node as scoring counts them, with a default for containers
+    /// that request none.
     pub fn non_zero_milli_cpu(&self) -> Cow<'a, [i64]> {
         self.patched(self.columns().non_zero_milli_cpu(), |usage| usage.non_zero_milli_cpu)
     }
 
-    /// The memory that pods take in the eyes of scoring.
+    /// Returns the memory requests on each node as scoring counts them, with a default for
+    /// containers that request none.
     pub fn non_zero_memory(&self) -> Cow<'a, [i64]> {
         self.patched(self.columns().non_zero_memory(), |usage| usage.non_zero_memory)
     }
@@ -347,7 +362,8 @@ impl<'a> View<'a> {
         self.snapshot.topology(key)
     }
 
-    /// The overlay's pods with their nodes, and whether they come or go.
+    /// Returns the overlay's pods with their nodes. The flag is true for an added pod, and false
+    /// for a removed one.
     pub fn changes(&self) -> impl Iterator<Item = (&PodInfo, NodeIndex, bool)> {
         self.changes.iter().map(|(pod, node, comes)| (&**pod, *node, *comes))
     }
@@ -363,13 +379,14 @@ impl<'a> View<'a> {
         counts
     }
 
-    /// How many pods match, node by node, the overlay left aside.
+    /// Returns how many pods match on each node, without the overlay's changes.
     pub fn matching_placed(&self, query: &PodQuery) -> Arc<NodeCounts> {
         self.snapshot.matching(query)
     }
 
-    /// Calls `visit` with every term of one kind that a placed pod has towards this pod, and with
-    /// its carriers, node by node. A term may come several times; what is told of it adds up.
+    /// Calls `visit` with every affinity term of one kind that a placed pod has and that matches
+    /// `pod`, and with the nodes whose pods have the term. A term can be visited several times; the
+    /// caller must add up the weights.
     pub fn terms_towards(
         &self,
         kind: TermKind,
@@ -387,7 +404,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// The nodes on which a claim to a port meets another.
+    /// Returns the nodes on which a pod already uses a host port that conflicts with `port`.
     pub fn port_conflicts(&self, port: &HostPort) -> Vec<NodeIndex> {
         let key = (port.protocol.clone(), port.port);
         let holders = self.snapshot.ports.get(&key).into_iter().flatten();
@@ -453,7 +470,7 @@ impl<'a> NodeRef<'a> {
         &self.info().allocatable
     }
 
-    /// What its pods ask for, added up.
+    /// Returns the sum of the requests of the node's pods.
     pub fn requested(&self) -> Resources {
         let mut sum = Resources::default();
         self.pods().for_each(|pod| sum.add(&pod.template.usage.requested));
@@ -479,7 +496,7 @@ fn amount(columns: &Columns, usage: &Usage, resource: ResourceId) -> i64 {
     }
 }
 
-/// The pod without the host ports that others have too. None if it has no such port.
+/// Returns a copy of the pod without these host ports, or None if it uses none of them.
 fn without_ports(pod: &Arc<PodInfo>, ports: &BTreeSet<&HostPort>) -> Option<Arc<PodInfo>> {
     if !pod.template.host_ports.iter().any(|port| ports.contains(port)) {
         return None;

@@ -1,4 +1,4 @@
-//! Tests of members that have a place before they have a pod.
+//! Tests of members whose claims fix their location before they have a pod.
 
 use serde_json::json;
 
@@ -53,7 +53,7 @@ fn join(number: u32) -> PodInfo {
     PodInfo::new(&pod.build())
 }
 
-/// The nodes of the members beside a pod, by member.
+/// Returns the name and the node of each other member in the group that the pod joins.
 fn beside(snapshot: &Snapshot, pod: &PodInfo) -> Vec<(String, String)> {
     let view = snapshot.view();
     let memberships = view.memberships(pod);
@@ -83,7 +83,7 @@ fn a_job_that_mounts_a_new_claim_counts_as_the_member_whose_claim_it_is() {
     assert_eq!(membership.key, view.memberships(&first)[0].key);
     assert_eq!((&*membership.member, membership.voter), ("pg-2", true));
     assert_eq!(beside(&snapshot, &join(2)), named(&[("pg-1", "n1")]));
-    // Once there is a volume, the Job decides nothing any more.
+    // Once the claim has a volume, the Job no longer decides where the member runs.
     see(&mut snapshot, instance_claim(2).selected("n2").bound_to("v2"));
     assert_eq!(snapshot.view().memberships(&join(2)), []);
 }
@@ -101,7 +101,7 @@ fn a_claim_keeps_the_place_of_its_member_and_both_count_once() {
     see(&mut snapshot, instance_claim(3));
     let both = named(&[("pg-1", "n1"), ("pg-2", "n2")]);
     assert_eq!(beside(&snapshot, &join(3)), both);
-    // The Job that prepares the member is on its node, and then the member is.
+    // The member is counted once while its Job is on the node, and once when its own pod is there.
     snapshot.place(Arc::new(join(2)), &"n2".into());
     assert_eq!(beside(&snapshot, &join(3)), both);
     for (number, node) in [(1, "n1"), (2, "n2")] {
