@@ -88,7 +88,8 @@ fn majority(name: &str, why: &'static str, assumption: &str) -> Vec<Need> {
     vec![Need::main(name, Rule::Majority, why).assuming(assumption)]
 }
 
-/// Servers without a claim probably keep their data in another database, which only a file names.
+/// Returns the requirements of Vault. Servers without a claim probably keep their data in another
+/// database, which is named only in a configuration file that Quorate cannot read.
 fn vault(server: &Server<'_>) -> Vec<Need> {
     let why = "With integrated storage, the servers are one Raft group. With other storage, \
                one server would be enough, so a majority is the safe assumption.";

@@ -1,5 +1,5 @@
-//! What database engines need to serve, whichever chart packages them. An engine is found by the
-//! image of the main container.
+//! Built-in knowledge of database programs ("engines"): which pods each one needs in order to
+//! serve, whichever chart installs it. The image of a pod's main container identifies the engine.
 
 mod consensus;
 mod kafka;
@@ -28,40 +28,43 @@ use crate::model::{Labels, Str};
 pub(crate) struct Engine {
     pub name: &'static str,
     pub title: &'static str,
-    /// The names of its images, without registry and version. A final `*` matches any ending.
+    /// The names of the engine's images, without registry and version. A final `*` matches any
+    /// ending.
     pub images: &'static [&'static str],
-    /// What the restart of a member risks, unless one of its requirements says less.
+    /// The risk of restarting a member. A single requirement can override it with a lower risk.
     pub restart: Restart,
-    /// Whether its verdicts are compared with real processes that are killed.
+    /// Whether Quorate's verdicts for this engine are tested by killing real database processes.
     pub tested: bool,
-    /// What shows the assumptions, as a command in a pod or as a query.
+    /// The command or HTTP request with which a user can verify Quorate's assumptions.
     pub check: Check,
-    /// How to make it keep copies in different zones.
+    /// Advice on how to make the database keep copies of its data in different zones.
     pub awareness: Option<&'static str>,
     /// How a member that has lost its volume joins again, if a new volume alone is not enough.
     pub rejoining: Option<&'static str>,
-    /// The endings by which the names of the workloads of one database differ.
+    /// The name suffixes that distinguish the workloads of one database, such as `broker` in
+    /// `kafka-broker`.
     pub(super) suffixes: &'static [&'static str],
-    /// The requirements in which a pod counts, the main one first.
+    /// Returns the requirements that a pod takes part in, the main one first.
     pub(super) needs: fn(&Server<'_>) -> Vec<Need>,
-    /// What `--ask` asks a pod.
+    /// Returns the questions that `--ask` runs in a pod to learn its role.
     questions: fn(&Server<'_>) -> Vec<InContainer>,
 }
 
 /// A question, and the name of the container that can answer it.
 pub(crate) type InContainer = (&'static Question, Str);
 
-/// How a user sees on the database whether the assumptions hold.
+/// A way for users to verify Quorate's assumptions on the running database.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Check {
     None,
     /// The words of a command that runs in a member.
     Exec(&'static [&'static str]),
-    /// A path of the member's HTTP port.
+    /// An HTTP GET request to a member, with the port and the path.
     Get(u16, &'static str),
 }
 
-/// The defaults for the fields of an engine. What a restart risks has none.
+/// Returns an engine with default values. The restart risk has no default, so each engine states
+/// it.
 const fn engine(restart: Restart) -> Engine {
     Engine {
         name: "",
@@ -103,7 +106,8 @@ pub(crate) const ENGINES: &[Engine] = &[
 ];
 
 impl Software {
-    /// What `--ask` asks a pod with these labels. `workload` and `preset` are names.
+    /// Returns the questions that `--ask` runs in a pod with these labels. `workload` and `preset`
+    /// are the names of the pod's StatefulSet or Deployment, and of its preset.
     pub fn questions(&self, labels: &Labels, workload: &str, preset: &str) -> Vec<InContainer> {
         let software = Some(self);
         let server = Server {
@@ -125,7 +129,7 @@ impl Engine {
         ENGINES.iter().find(|engine| engine.name == name)
     }
 
-    /// `image` has no registry and no version.
+    /// Finds the engine for an image name, which must be given without registry and version.
     pub fn of_image(image: &str) -> Option<&'static Self> {
         let image = image.trim_end_matches("-amd64").trim_end_matches("-arm64");
         let matches = |pattern: &&str| match pattern.strip_suffix('*') {

@@ -29,12 +29,12 @@ pub(super) const REDIS: Engine = Engine {
     ..engine(Restart::Primary)
 };
 
-/// The part that makes a fixed primary replaceable.
+/// The name of the group of Redis sentinels. A database with this group can replace its primary.
 pub(crate) const SENTINELS: &str = "sentinels";
 
 const CLUSTER_BUS_PORT: i32 = 16379;
 const SENTINEL_PORT: i32 = 26379;
-/// `redis-cli --cluster create` refuses fewer.
+/// The fewest masters of a Redis Cluster. `redis-cli --cluster create` refuses fewer.
 const MASTERS_MIN: u32 = 3;
 
 pub(in crate::groups) const CHANGE_PAIRS: &str = "see with CLUSTER NODES which replica follows \
@@ -115,8 +115,8 @@ fn failover(name: &str, sentinel: Option<&Process>) -> Need {
     need.with(Fact::read(format!("{quorum} sentinels have to agree on a failure"), field))
 }
 
-/// The requirements of the layout that `redis-cli --cluster create` makes of the pods in the order
-/// of their ordinals. No label shows the real one.
+/// Returns the requirements of a Redis Cluster pod. No label shows the real shards, so this assumes
+/// the layout that `redis-cli --cluster create` gives pods listed by ordinal.
 fn cluster(server: &Server<'_>) -> Vec<Need> {
     let listed = server.setting(&["REDIS_NODES", "VALKEY_NODES"]).and_then(|nodes| {
         let hosts = nodes.value.split([' ', ',']).filter(|host| !host.is_empty());
@@ -169,8 +169,9 @@ fn cluster(server: &Server<'_>) -> Vec<Need> {
     vec![Need { has_only_primaries: true, ..masters }, shard]
 }
 
-/// The first pods are the masters. Each takes its replicas from the others in order, after the
-/// first of these has moved to the end. Pods that are left over go to the first masters.
+/// Returns the shard that `redis-cli --cluster create` assigns to a pod. The first pods are the
+/// masters. The other pods become their replicas in order, except that the first of them goes last:
+/// with six pods, the shards are 0 and 4, 1 and 5, 2 and 3. Extra pods go to the first masters.
 fn shard_of(ordinal: u32, size: u32, masters: u32, replicas: u32) -> u32 {
     let Some(position) = ordinal.checked_sub(masters) else { return ordinal };
     let position = position.checked_sub(1).unwrap_or(size - masters - 1);

@@ -84,7 +84,8 @@ fn needs(server: &Server<'_>) -> Vec<Need> {
     vec![need.with(Fact::assumed("each StatefulSet is one zone of the ring"))]
 }
 
-/// The other programs of Thanos keep their data in an object store.
+/// Returns the requirements of Thanos Receive. Other Thanos components have none, because they keep
+/// their data in an object store.
 fn thanos(server: &Server<'_>) -> Vec<Need> {
     const FACTOR: &[&str] = &["--receive.replication-factor"];
     let is_stated = server.setting(FACTOR).is_some();
@@ -100,7 +101,8 @@ fn thanos(server: &Server<'_>) -> Vec<Need> {
         need.rule = Rule::Copies { factor, needed: 1 };
         need = need.assuming("one of two copies is enough, as it is since Thanos 0.37");
     }
-    // If routers stand before these pods, the routers have the argument.
+    // If separate routers run in front of the receivers, only the routers have the argument with
+    // the replication factor. So its absence here does not prove a factor of 1.
     vec![match is_stated {
         true => need.with(fact),
         false => need.doubting_copies("each series has 3 copies (the default is 1)"),

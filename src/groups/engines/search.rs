@@ -35,7 +35,8 @@ fn needs(server: &Server<'_>) -> Vec<Need> {
         (false, false) => Vec::new(),
     };
 
-    // Each group of nodes can be a release of its own, but all discover the same masters.
+    // Each node group can be a separate Helm release. All have the same seed hosts, so the database
+    // is named after these.
     let seeds = server.setting(&["discovery.seed_hosts"]).and_then(|seeds| seeds.literal());
     let database = seeds.map(|seeds| stem(Address::parse(seeds).workload(), GROUPS));
     needs.iter_mut().for_each(|need| need.database = database.map(Into::into));
@@ -66,7 +67,7 @@ fn roles(server: &Server<'_>) -> (bool, bool, Fact) {
         return found(is_on("node.master"), is_on("node.data"), Some(setting.name));
     }
 
-    // Other charts than Bitnami's call a group with all roles `master`.
+    // Except in Bitnami's chart, a node group named `master` has all roles, including data.
     let is_data = server.role(&["data", "hot", "warm", "cold"]).is_some();
     let is_idle = server.role(&["client", "coordinating", "coordinating-only", "ingest"]).is_some();
     let is_dedicated = server.is_bitnami() && server.role(MASTERS).is_some();

@@ -1,4 +1,4 @@
-//! What an engine may read of a pod.
+//! The properties of a pod that engines read, such as its image, arguments and variables.
 
 use std::sync::Arc;
 
@@ -12,17 +12,17 @@ use crate::model::{Labels, Str};
 
 /// The labels by which charts and operators name the role of a pod.
 const ROLE_LABELS: [&str; 2] = ["app.kubernetes.io/component", "component"];
-/// What the names of Services add to those of their StatefulSets.
+/// The suffixes that the name of a Service commonly adds to the name of its StatefulSet.
 const SERVICE_SUFFIXES: [&str; 9] =
     ["-headless", "-hl", "-hs", "-cs", "-client", "-svc", "-service", "-discovery", "-rw"];
-/// The labels by which operators name the database of a pooler.
+/// The labels in which operators record which database a connection pooler belongs to.
 const DATABASE_LABELS: [&str; 4] = [
     "cnpg.io/cluster",
     "cluster-name",
     "postgres-operator.crunchydata.com/cluster",
     "stackgres.io/cluster-name",
 ];
-/// The charts and operators whose databases have the name of their release.
+/// The charts and operators whose databases are named after their Helm release.
 const RELEASE_NAMES: [&str; 5] = [
     "postgresql-ha",
     "mongodb-sharded",
@@ -38,11 +38,12 @@ pub(crate) struct Software(Vec<Process>);
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Process {
     pub name: Str,
-    /// Without registry and version.
+    /// The name of the image, without registry and version.
     pub image: Str,
     is_bitnami: bool,
     pub ports: Vec<i32>,
-    /// Arguments before variables, which they override.
+    /// The names and values of arguments and environment variables. Arguments come first, because
+    /// they override variables.
     settings: Vec<(Str, Str)>,
 }
 
@@ -52,11 +53,11 @@ pub(in crate::groups) struct Server<'a> {
     pub software: Option<&'a Software>,
     pub labels: &'a Labels,
     pub pod: &'a str,
-    /// The name of its StatefulSet or Deployment.
+    /// The name of the pod's StatefulSet or Deployment.
     pub workload: &'a str,
-    /// How many pods its StatefulSet asks for.
+    /// The number of replicas of the pod's StatefulSet.
     pub replicas: Option<u32>,
-    /// The `ordinals.start` of its StatefulSet.
+    /// The `ordinals.start` of the pod's StatefulSet.
     pub first_ordinal: u32,
     pub has_claims: bool,
     /// The preset that knows the pod; empty if none does.
@@ -74,14 +75,15 @@ pub(super) struct Setting<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Address<'a> {
     pub host: &'a str,
-    /// The Service, or the pod.
+    /// The first DNS label of the host, which names a Service or a pod.
     pub name: &'a str,
-    /// None if it is that of the client.
+    /// The namespace in the host name. None means the namespace of the pod that uses the address.
     pub namespace: Option<&'a str>,
 }
 
 impl Software {
-    /// None if the pod shows no sign of a database. `is_data` tells the volumes with its data.
+    /// Collects the containers that may run a database. Returns None if the pod shows no sign of
+    /// one. `is_data` says whether the volume with a given name holds data.
     pub fn of(spec: &api::PodSpec, is_data: impl Fn(&Str) -> bool) -> Option<Arc<Self>> {
         let main = spec.main_container(&is_data)?;
         let is_known = |container: &api::Container| Engine::of_image(container.program()).is_some();
@@ -102,7 +104,7 @@ impl Software {
             return Some(engine);
         }
 
-        // The images of Kafka have other servers too.
+        // Kafka images can also run ZooKeeper, Kafka Connect or MirrorMaker.
         let has_ports = [2888, 3888].iter().all(|port| main.ports.contains(port));
         if has_ports || main.setting(&["zookeeper-server-start"]).is_some() {
             return Engine::named("zookeeper");
@@ -151,7 +153,7 @@ impl Process {
 }
 
 impl<'a> Setting<'a> {
-    /// None if the value is only known in the running pod.
+    /// Returns the value, or None if it is empty or is only expanded at run time, like `$(ZONE)`.
     pub fn literal(self) -> Option<&'a str> {
         Some(self.value).filter(|value| !value.is_empty() && !value.contains(['$', '`']))
     }
@@ -171,7 +173,7 @@ impl<'a> Server<'a> {
         self.processes().first().map_or("", |process| &process.image)
     }
 
-    /// A question for the main container.
+    /// Returns a list with this one question, addressed to the main container.
     pub(super) fn asking(&self, question: &'static Question) -> Vec<InContainer> {
         Vec::from_iter(self.processes().first().map(|main| (question, main.name.clone())))
     }
@@ -194,14 +196,16 @@ impl<'a> Server<'a> {
         ordinal(self.pod).filter(|_| self.pod != self.workload)?.checked_sub(self.first_ordinal)
     }
 
-    /// Where a label, or else the end of the workload's name, gives the pod one of these roles.
+    /// Checks whether a label, or else the last word of the workload's name, gives the pod one of
+    /// these roles. If so, returns where the role was found.
     pub(super) fn role(&self, roles: &[&str]) -> Option<&'static str> {
         let last = self.workload.rsplit('-').next().unwrap_or_default();
         let label = ROLE_LABELS.into_iter().find(|key| roles.contains(&self.label(key)));
         label.or(roles.contains(&last).then_some("the name of the StatefulSet"))
     }
 
-    /// A number from a setting, or else the default, with the fact that says which.
+    /// Reads a number from a setting, or else uses the default. Also returns a fact that records
+    /// whether the number was read, assumed or unknown.
     pub(super) fn number(
         &self,
         names: &[&str],
@@ -215,7 +219,7 @@ impl<'a> Server<'a> {
         }
     }
 
-    /// Adds the database whose address one of these settings has.
+    /// Adds a dependency on another database to `need`, if one of these settings has its address.
     pub(super) fn with_backend(&self, mut need: Need, names: &[&str], what: &str) -> Need {
         let Some(setting) = self.setting(names) else { return need };
         let host = Address::parse(setting.value).host;
@@ -226,8 +230,8 @@ impl<'a> Server<'a> {
         need.with(Fact::read(format!("it needs {what}"), setting.name))
     }
 
-    /// Adds the rack that a setting gives the pod. One that differs from pod to pod is taken for
-    /// the zone of the node.
+    /// Adds the pod's rack to `need`, if one of these settings has it. A value that is only known
+    /// at run time is assumed to be the zone of the node.
     pub(super) fn with_rack(&self, mut need: Need, names: &[&str]) -> Need {
         let Some(setting) = self.setting(names) else { return need };
         let Some(rack) = setting.literal() else {
@@ -239,7 +243,8 @@ impl<'a> Server<'a> {
         need.with(Fact::read("copies of the same data are in different racks", setting.name))
     }
 
-    /// The requirement of a pod through which clients connect. `address` names the database.
+    /// Returns the requirement of a proxy or pooler through which clients connect. `address` is the
+    /// setting with the address of the database behind it.
     pub(super) fn entry_point(&self, name: &str, address: Option<Setting<'_>>) -> Need {
         let mut need = Need::further(name, Rule::Promotion, "Clients need one of these pods.");
         need.terms.applies = Applies::BeforeDatabase;
@@ -258,7 +263,8 @@ impl<'a> Server<'a> {
         need.assuming("clients connect only through these pods").restarting_harmlessly()
     }
 
-    /// The name of the database: that of the workload without its rack and its role.
+    /// Returns the name of the database. Unless `need` states it, this is the workload's name
+    /// without the suffixes for its rack and role.
     pub(in crate::groups) fn database(&self, engine: &Engine, need: &Need) -> Str {
         if let Some(name) = &need.database {
             return name.clone();
@@ -269,7 +275,8 @@ impl<'a> Server<'a> {
 }
 
 impl<'a> Address<'a> {
-    /// Understands `db:2379,…`, `http://db-0.db.shop.svc/path`, `'db'` and Pgpool's `0:db:5432`.
+    /// Parses the first host of an address list. Accepts forms such as `db:2379,…`,
+    /// `http://db-0.db.shop.svc/path`, `'db'` and Pgpool's `0:db:5432`.
     pub fn parse(list: &'a str) -> Self {
         let is_separator = |c: char| c.is_whitespace() || ",'\"[]".contains(c);
         let first = list.split(is_separator).find(|word| !word.is_empty()).unwrap_or_default();
@@ -283,7 +290,7 @@ impl<'a> Address<'a> {
         Self { host, name, namespace: namespace.filter(|name| !name.contains('$')) }
     }
 
-    /// The likely name of the StatefulSet behind it.
+    /// Guesses the name of the StatefulSet that this address points to.
     pub fn workload(&self) -> &'a str {
         match self.name.rsplit_once('-') {
             Some((set, _)) if ordinal(self.name).is_some() => set,
@@ -291,19 +298,20 @@ impl<'a> Address<'a> {
         }
     }
 
-    /// The longest name in a cluster that leaves out `svc` is `POD.SERVICE.NAMESPACE`.
+    /// Whether the host can be a name inside the Kubernetes cluster. Such a name contains `svc`, or
+    /// has at most three parts, like `POD.SERVICE.NAMESPACE`.
     fn may_be_in_cluster(&self) -> bool {
         self.host.split('.').count() <= 3 || self.host.split('.').any(|label| label == "svc")
     }
 
-    /// Its name without an ending such as `-headless`.
+    /// Returns the name of the Service without a suffix such as `-headless`.
     pub fn service_stem(&self) -> &'a str {
         let mut stems = SERVICE_SUFFIXES.iter().filter_map(|suffix| self.name.strip_suffix(suffix));
         stems.next().unwrap_or(self.name)
     }
 }
 
-/// A name without the first of these last words that it has.
+/// Removes the first matching suffix and its hyphen from a name: `db-master` becomes `db`.
 pub(super) fn stem<'a>(name: &'a str, suffixes: &[&str]) -> &'a str {
     suffixes.iter().find_map(|suffix| without_suffix(name, suffix)).unwrap_or(name)
 }
@@ -312,7 +320,7 @@ fn without_suffix<'a>(name: &'a str, word: &str) -> Option<&'a str> {
     name.strip_suffix(word)?.strip_suffix('-')
 }
 
-/// The rule of data that has this many copies, of which a majority has to confirm a write.
+/// Returns the rule for data with `factor` copies, of which a majority has to confirm a write.
 pub(super) fn quorum_of_copies(factor: u32) -> Rule {
     Rule::Copies { factor: factor.max(1), needed: factor / 2 + 1 }
 }

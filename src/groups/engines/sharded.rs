@@ -62,7 +62,7 @@ fn cassandra(server: &Server<'_>) -> Vec<Need> {
         .assuming("each keyspace has 3 replicas, and clients use LOCAL_QUORUM");
     let mut need = server.with_rack(need, &["CASSANDRA_RACK"]);
 
-    // Racks of different datacenters must not become one ring.
+    // Each datacenter has its own copies of the data, so it gets its own group.
     let datacenter = server.setting(&["CASSANDRA_DC", "CASSANDRA_DATACENTER"]);
     if let Some(name) = datacenter.and_then(|setting| setting.literal()) {
         need.name = format!("nodes/{name}").into();
@@ -81,7 +81,8 @@ fn cockroachdb(server: &Server<'_>) -> Vec<Need> {
     if need.terms.apart_by.is_some() && locality.contains("region=") && !locality.contains("zone") {
         need.terms.apart_by = Some("topology.kubernetes.io/region".into());
     }
-    // The narrowest tier names the StatefulSet, as in `crdb-east-a` for `region=east,zone=east-a`.
+    // Use the last tier of the locality as the rack, because StatefulSets are named after it:
+    // `crdb-east-a` has `region=east,zone=east-a`.
     need.rack = need.rack.and_then(|tiers| tiers.rsplit('=').next().map(Into::into));
     vec![need]
 }
@@ -141,7 +142,8 @@ fn minio(server: &Server<'_>) -> Vec<Need> {
             need.with(Fact::unknown("objects have the default parity", Some(setting.name))),
         ];
     };
-    // With several drives in each server, a parity covers fewer servers.
+    // If servers have several drives, a parity of N covers fewer than N servers. So the tolerance
+    // is capped at that of the default parity.
     let tolerance = parity.min(Rule::ErasureCoding.tolerance(size));
     need.rule = Rule::Copies { factor: size, needed: size - tolerance };
     let need = need.with(Fact::read(format!("objects have {parity} spare parts"), setting.name));

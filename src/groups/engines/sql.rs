@@ -90,8 +90,8 @@ pub(super) const POOLER: Engine = Engine {
             "DATABASE_URLS",
         ];
         let mut need = server.entry_point("pooler", server.setting(&names));
-        // Each workload has its own Service, so no other pooler stands in for it. The usual one
-        // is named after its database, such as `orders-pgbouncer`.
+        // Each pooler workload has its own Service and cannot replace another, so it gets its own
+        // group. The usual pooler, such as `orders-pgbouncer`, keeps the plain group name.
         let usual = stem(server.workload, POOLER_SUFFIXES);
         if need.database.as_ref().is_some_and(|database| database != usual) {
             need.name = format!("pooler/{}", server.workload).into();
@@ -104,32 +104,34 @@ pub(super) const POOLER: Engine = Engine {
 const PRIMARY: &[&str] = &["primary", "master", "source", "leader"];
 const REPLICA: &[&str] =
     &["read", "replica", "replicas", "slave", "slaves", "secondary", "standby", "follower"];
-/// The endings of the names of StatefulSets with a primary, its replicas or their helpers.
+/// The name suffixes of the StatefulSets that hold a primary, its replicas or their helpers.
 #[rustfmt::skip]
 pub(super) const ROLES: &[&str] = &[
     "primary", "master", "source", "leader", "read-replica", "read", "replica", "replicas", "slave",
     "slaves", "secondary", "standby", "follower", "witness", "sentinel", "sentinels",
 ];
 
-/// The settings by which an engine replicates from a fixed primary.
+/// Describes an engine that replicates from a fixed primary, and the settings that configure this.
 pub(super) struct Replication {
-    /// The part with the primary and all replicas.
+    /// The name of the group that contains the primary and all replicas.
     pub name: &'static str,
     pub modes: &'static [&'static str],
     /// The settings with the address of the primary.
     pub sources: &'static [&'static str],
-    /// How to get an automatic failover.
+    /// Advice on how to get an automatic failover with this engine.
     pub failover: &'static str,
 }
 
 impl Replication {
-    /// The requirements of a pod. `confirming` says how many replicas a write waits for.
+    /// Returns the requirements of a pod. `confirming` is the setting with the number of replicas
+    /// that a write waits for.
     pub fn needs(&self, server: &Server<'_>, confirming: Option<Setting<'_>>) -> Vec<Need> {
         let why = "Each replica has the data, but nothing promotes one automatically.";
         let mut all = with_confirming(Need::main(self.name, Rule::Promotion, why), confirming);
         let (is_primary, fact) = self.role(server);
         if !is_primary {
-            // The name of such a StatefulSet does not connect it with its primary.
+            // Without a suffix such as `-replica`, the StatefulSet's name does not link it to its
+            // primary. So the primary's address is added as a dependency.
             if server.preset.is_empty() && stem(server.workload, ROLES) == server.workload {
                 all = server.with_backend(all, self.source(server).as_slice(), "its primary");
             }
@@ -149,8 +151,8 @@ impl Replication {
         vec![all, primary.assuming("no program outside these pods promotes a replica")]
     }
 
-    /// The same for images that replicate only if they are told to. Without a sign of that, the
-    /// pods may be shards.
+    /// Like `needs`, for images that do not replicate by default. If neither a role nor a preset
+    /// shows replication, the pods may be shards, so the result notes that their data may differ.
     fn needs_with_doubt(&self, server: &Server<'_>, confirming: Option<Setting<'_>>) -> Vec<Need> {
         let needs = self.needs(server, confirming);
         if self.role(server).1.is_some() || !server.preset.is_empty() {
@@ -159,13 +161,14 @@ impl Replication {
         needs.into_iter().map(|need| need.doubting_copies("the pods have the same data")).collect()
     }
 
-    /// The setting that names the primary, if its value is known.
+    /// Returns the name of the setting with the primary's address, if its value is known.
     fn source<'a>(&self, server: &Server<'a>) -> Option<&'a str> {
         let setting = server.setting(self.sources)?;
         setting.literal().map(|_| setting.name)
     }
 
-    /// Whether the pod is the primary, and what says so.
+    /// Returns whether the pod is the primary, and the evidence. Without evidence, the first pod is
+    /// assumed to be the primary.
     fn role(&self, server: &Server<'_>) -> (bool, Option<Fact>) {
         let read = |is_primary: bool, field: &str| {
             (is_primary, Some(Fact::read(format!("{} has the primary", server.workload), field)))
@@ -186,7 +189,8 @@ impl Replication {
     }
 }
 
-/// Adds that a write needs the primary and as many replicas as a setting says.
+/// Makes `need` require the primary plus the number of replicas in `setting`, which each write
+/// waits for. Without the setting, replication is assumed to be asynchronous.
 pub(super) fn with_confirming(mut need: Need, setting: Option<Setting<'_>>) -> Need {
     let Some(setting) = setting else { return need.assuming(ASYNCHRONOUS) };
     let count = setting.number().unwrap_or(1);
@@ -199,7 +203,8 @@ pub(super) fn with_confirming(mut need: Need, setting: Option<Setting<'_>>) -> N
     })
 }
 
-/// The requirement of a pod whose Patroni promotes only synchronous standbys; none for other pods.
+/// Returns the requirement of a pod that runs Patroni in synchronous mode, in which only
+/// synchronous standbys are promoted. Returns an empty list for other pods.
 pub(in crate::groups) fn synchronous_patroni(server: &Server<'_>) -> Vec<Need> {
     let mut needs = if is_patroni(server) { POSTGRESQL.needs_of(server) } else { Vec::new() };
     needs.retain(|need| matches!(need.terms.counting, Counting::Standbys { .. }));
