@@ -1,4 +1,4 @@
-//! Lays the roles that a database has reported over the groups that its objects show.
+//! Corrects the groups derived from Kubernetes objects with the roles that a database has reported.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ impl Catalogue {
         &self.roles
     }
 
-    /// `found` are the groups that presets, engines and policies give the pod.
+    /// Applies the pod's reported roles to `found`, its groups from presets, engines and policies.
     pub(super) fn with_answers(
         &self,
         candidate: MemberCandidate<'_>,
@@ -55,7 +55,7 @@ fn amended(definition: &Definition, amendment: &Amendment) -> Definition {
     terms.copies.take_if(|fact| is_settled(fact));
     terms.is_answered = true;
     terms.counting = match (terms.counting, amendment.counting) {
-        // The same pods can have sentinels, and servers that wait for replicas.
+        // Sentinels and synchronous replicas can each set a minimum. The larger one applies.
         (Counting::AtLeast(old), Counting::AtLeast(new)) => Counting::AtLeast(old.max(new)),
         (_, new) => new,
     };

@@ -28,8 +28,8 @@ fn read(all: &[Said<'_>], _pending: &[&str]) -> Result<Vec<Role>, String> {
         }
     };
 
-    // The operator promotes the most advanced replica, however old its data is. Nor can such a
-    // replica confirm the writes that the rule may count on.
+    // Fail if a replica does not stream. The operator could promote it, however old its data is,
+    // and it cannot confirm the synchronous writes that the rule may rely on.
     let is_cut_off = |said: &&Said<'_>| said.field("streams").is_some_and(|value| value != "true");
     if let Some(said) = all.iter().find(is_cut_off) {
         return Err(format!("{} does not stream from the primary {}", said.pod, primary.pod));

@@ -1,4 +1,4 @@
-//! Asks etcd which of its members vote, and which id a pending one has.
+//! Asks etcd which of its members vote, and which member id a pending pod has.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +8,9 @@ use super::{Amendment, Client, Question, Role, Said, agreed, each, quoted};
 use crate::groups::engines::NO_LEARNER;
 use crate::groups::terms::Counting;
 
-/// etcdctl gets the address and the certificates of the server, from its variables or its flags.
-/// `ETCD_ROOT_PASSWORD` is that of the Bitnami chart. Without a CA, nothing can verify the server,
-/// so etcdctl stays within the pod.
+/// The shell script that gives etcdctl the server's address and certificates, from the server's
+/// variables or flags. `ETCD_ROOT_PASSWORD` comes from the Bitnami chart. Without a CA, the server
+/// cannot be verified, so etcdctl then connects only to localhost.
 const CLIENT: &str = r#"
 set -f
 flag() {
@@ -40,8 +40,9 @@ password=${password:-${ETCD_ROOT_PASSWORD:-}}
 [ -z "$password" ] || export ETCDCTL_USER="${ETCDCTL_USER:-root:$password}"
 "#;
 
-/// A login is slow, and most versions answer without one. The status has the alarms. A learner
-/// refuses to list the members, so it answers only with its status.
+/// The shell script that prints the member list and the status, which has the alarms. It first
+/// tries without a login, which is slow and which most versions do not need. A learner refuses to
+/// list the members, so it prints only its status.
 const SCRIPT: &str = r#"
 ask() {
   answer=$(unset ETCDCTL_USER ETCDCTL_PASSWORD; $limit etcdctl "$@" --write-out=json 2>/dev/null) ||
@@ -55,7 +56,8 @@ else
 fi
 "#;
 
-/// `member add` takes its time limit only from the flag, which must not shadow a variable.
+/// The shell script that runs one etcdctl command. `member add` reads its timeout only from the
+/// flag, and etcdctl refuses a flag whose variable is also set, so the variable is unset.
 const COMMAND: &str = r#"
 unset ETCDCTL_COMMAND_TIMEOUT
 $limit etcdctl "$@" --command-timeout=12s || failed
@@ -74,19 +76,19 @@ pub(crate) const ETCD: Question = Question {
     read,
 };
 
-/// The place of a pending pod among the members.
+/// The entry in etcd's member list that belongs to a pending pod.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Vacancy {
-    /// None if the member has been removed already.
+    /// The pod's old member id. None if that member has already been removed from etcd.
     pub old_id: Option<u64>,
     pub peer_url: String,
 }
 
-/// What one member has printed. Older dumps have a list or a status, and not both.
+/// The parsed output of one member. Older dumps have either the member list or the status.
 struct Output {
     header: Header,
     members: Option<Vec<Member>>,
-    /// Its alarms, and whether it lacks a leader. Each of these stops writes.
+    /// The member's errors, such as alarms or a missing leader. Each of these stops writes.
     errors: Vec<String>,
 }
 
@@ -101,7 +103,7 @@ enum Document {
 struct Header {
     #[serde(default)]
     cluster_id: u64,
-    /// The member that answers.
+    /// The id of the member that has answered.
     member_id: u64,
 }
 
@@ -198,7 +200,7 @@ fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
     let mut roles: Vec<Role> = answered.iter().map(|(_, it)| role(!it.is_learner, None)).collect();
 
     for pod in pending {
-        // A member that was added and has never started has no name.
+        // A member that was added but has never started has no name, so match its peer URL too.
         let url = peer_url(pod, &answered);
         let is_own = |it: &&Member| it.name == *pod || it.peer_urls == url.as_slice();
         let old = others.values().copied().find(is_own).and_then(|it| others.remove(&it.id));
@@ -214,7 +216,8 @@ fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
     }
 }
 
-/// The peer URL of a pod, if those of all others differ only by the names of their pods.
+/// Derives a pod's peer URL from those of the other members. Returns None unless their URLs differ
+/// only in the pod name.
 fn peer_url(pod: &str, others: &[(&str, &Member)]) -> Option<String> {
     let mut urls = others.iter().map(|(other, member)| {
         let [url] = member.peer_urls.as_slice() else { return None };

@@ -4,12 +4,12 @@ use crate::groups::Rule;
 use crate::groups::need::Need;
 use crate::groups::terms::{Counting, Fact};
 
-/// A cause names the obstacles of so many replicas.
+/// The most replicas that an error message lists with the reason why they cannot be promoted.
 const NAMED_MAX: usize = 3;
 
 pub(super) struct Replica<'a> {
     pub pod: &'a str,
-    /// Why it cannot be promoted, to be read after its name. None if it can.
+    /// Why the replica cannot be promoted, as a phrase that follows its name. None if it can be.
     pub obstacle: Option<String>,
 }
 
@@ -19,7 +19,7 @@ impl Replica<'_> {
     }
 }
 
-/// The requirement that the primary or a replica that can be promoted is left.
+/// Returns the requirement that the primary, or a replica that can be promoted, stays up.
 pub(super) fn failover(primary: &str, replicas: &[Replica<'_>]) -> Need {
     let why = "Writes need the primary, or a replica that can be promoted.";
     let candidates = replicas.iter().filter(|replica| replica.can_take_over());
@@ -36,8 +36,8 @@ pub(super) fn failover(primary: &str, replicas: &[Replica<'_>]) -> Need {
     need
 }
 
-/// Fails if there are replicas, and each has an obstacle. The other requirements of such a database
-/// count on a failover, so none of them may get a check mark.
+/// Fails if the database has replicas, but none can be promoted. Its other requirements assume that
+/// a failover works, so none of them may be reported as confirmed.
 pub(super) fn any_can_take_over(replicas: &[Replica<'_>]) -> Result<(), String> {
     if replicas.is_empty() || replicas.iter().any(Replica::can_take_over) {
         return Ok(());
@@ -48,8 +48,8 @@ pub(super) fn any_can_take_over(replicas: &[Replica<'_>]) -> Result<(), String> 
     Err(format!("no replica can take over: {}", causes.collect::<Vec<_>>().join("; ")))
 }
 
-/// The requirement that a primary and `count` replicas are left, of `size` members that can confirm
-/// a write.
+/// Returns the requirement that a primary and `count` replicas stay up. `size` is the number of
+/// members that can confirm a write.
 pub(super) fn confirmation(size: usize, count: u32) -> Need {
     let why = "Writes need a primary, and the replicas that have to confirm them.";
     let mut need = Need::further("writes", Rule::Promotion, why);

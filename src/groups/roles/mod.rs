@@ -1,8 +1,9 @@
 //! The roles that databases have reported. Each engine has a file with its questions and their
 //! parsers. A database has roles only if all its members with a node have answered, and agree.
 //!
-//! A check mark needs answers which show that a failover would work. So the parsers list the flags,
-//! states and roles that are harmless. Any other rules the member out, or makes the roles unknown.
+//! A database is reported as confirmed only if its answers show that a failover would work. So the
+//! parsers list the flags, states and roles that are known to be harmless. Any other value excludes
+//! the member from failovers, or makes the roles of the whole database unknown.
 
 mod cloudnative_pg;
 mod etcd;
@@ -30,10 +31,11 @@ use crate::model::{PodKey, Str, plain};
 const QUESTIONS: [&Question; 6] =
     [&CLOUDNATIVE_PG, &ETCD, &PATRONI, &REDIS_CLUSTER, &REDIS_REPLICATION, &SENTINEL];
 
-/// A cause quotes so many characters of an answer.
+/// The most characters of a database's answer that an error message quotes.
 const QUOTED_MAX: usize = 200;
 
-/// Starts each script. A server that hangs must not leave a client behind in its pod.
+/// The start of each script. It sets a time limit, so that a hanging server does not leave a client
+/// process behind in its pod.
 const PRELUDE: &str = r#"
 limit=$(command -v timeout) && limit="$limit 20"
 failed() { case $? in 124 | 143) echo "its server has not answered within 20 s" >&2; esac; exit 9; }
@@ -42,9 +44,9 @@ failed() { case $? in 124 | 143) echo "its server has not answered within 20 s" 
 /// What to run in each member of a database, and how to read the answers.
 #[derive(Debug)]
 pub(crate) struct Question {
-    /// Dumps store it.
+    /// The name that identifies the question in dumps.
     pub name: &'static str,
-    /// What users call it.
+    /// The name of the question that reports show to users.
     title: &'static str,
     engine: &'static str,
     /// The parts of a script for `sh`. It finds passwords and certificates in the pod, prints none
@@ -53,7 +55,7 @@ pub(crate) struct Question {
     /// The command for an image without a shell; empty if there is none.
     #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub without_shell: &'static [&'static str],
-    /// The assumption that the answers replace.
+    /// The text of the assumption that reports drop once this question has been answered.
     settles: Option<&'static str>,
     read: Read,
 }
@@ -69,21 +71,22 @@ struct Said<'a> {
     text: &'a str,
 }
 
-/// What one question has shown about one pod.
+/// The role of one pod, according to the answers to one question.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Role {
     pub is_primary: bool,
-    /// Changes the main requirement that the objects show.
+    /// A correction to the main requirement that was derived from the Kubernetes objects.
     pub amendment: Option<Amendment>,
-    /// More requirements in which the pod counts.
+    /// Additional requirements that the pod takes part in.
     pub needs: Vec<Need>,
-    /// Whether these are all its requirements.
+    /// Whether `needs` replaces all other requirements of the pod.
     pub is_complete: bool,
-    /// None if Quorate cannot change the role, or if the member lags.
+    /// The data needed for a switchover. None if Quorate cannot change the role, or the member
+    /// lags.
     pub seat: Option<Seat>,
-    /// Only a pending member of etcd has one.
+    /// The pod's entry in etcd's member list. Only set for a pending member of etcd.
     pub vacancy: Option<Vacancy>,
-    /// Whether the manager of the database has been told to change nothing.
+    /// Whether the database's failover manager, such as Patroni, is paused.
     pub is_paused: bool,
 }
 
@@ -101,12 +104,13 @@ pub(crate) struct Roles {
     of_pod: BTreeMap<PodKey, Vec<Role>>,
     /// Why the roles in a database are not known, by its namespace and name.
     failures: BTreeMap<PodKey, Str>,
-    /// Those of these databases that have a member on a node that is down.
+    /// The databases in `failures` that were skipped because a member's node is down.
     skipped: BTreeSet<PodKey>,
 }
 
 impl Question {
-    /// Tells a failed client from a shell that could not start.
+    /// The exit code of a script whose database client has failed. It distinguishes that case from
+    /// a shell that could not start.
     #[cfg(feature = "kubernetes")]
     pub const FAILED: i32 = 9;
 
@@ -115,12 +119,13 @@ impl Question {
         PRELUDE.to_owned() + &self.script.concat()
     }
 
-    /// Whether the answers say more than which pod is the primary.
+    /// Whether the answers can confirm assumptions about the database's rule. If not, they only
+    /// show which pod is the primary.
     pub fn settles_assumptions(&self) -> bool {
         ![REDIS_REPLICATION.name, CLOUDNATIVE_PG.name].contains(&self.name)
     }
 
-    /// The answers of pending pods come last.
+    /// Parses the answers into one role for each pod. Pending pods must come last in `answers`.
     fn roles(&self, answers: &[&Answer]) -> Result<Vec<Role>, String> {
         let mut said = Vec::new();
         let mut pending = Vec::new();
@@ -157,7 +162,8 @@ impl Question {
 }
 
 impl Roles {
-    /// Ignores the questions of later releases.
+    /// Derives the roles from all answers. Ignores questions that only later releases of Quorate
+    /// know.
     pub fn of(answers: &[Answer]) -> Self {
         let mut roles = Self::default();
         let mut asked: BTreeMap<(PodKey, &str), BTreeMap<&Str, &Answer>> = BTreeMap::new();
@@ -224,19 +230,20 @@ impl Roles {
         self.of_pod.contains_key(pod)
     }
 
-    /// Gives each of two members the role of the other.
+    /// Swaps the roles of two members.
     pub fn exchange(&mut self, one: &PodKey, other: &PodKey) {
         let roles = [one, other].map(|pod| self.of_pod.remove(pod).unwrap_or_default());
         self.of_pod.extend([other.clone(), one.clone()].into_iter().zip(roles));
     }
 
-    /// Whether a member was not asked because its node is down. That shows nothing which the
-    /// objects do not show, whereas any other failure is news.
+    /// Whether the database was skipped because a member's node is down. The Kubernetes objects
+    /// show that problem already, whereas any other failure to ask is new information.
     pub fn was_skipped(&self, namespace: &Str, database: &Str) -> bool {
         self.skipped.contains(&PodKey::new(namespace.clone(), database.clone()))
     }
 
-    /// Why asking a database has not shown its roles. None if it has, or if nobody has asked.
+    /// Returns why the roles of a database are unknown although it was asked. Returns None if the
+    /// roles are known, or if the database was not asked.
     pub fn failure(&self, namespace: &Str, database: &Str) -> Option<&Str> {
         self.failures.get(&PodKey::new(namespace.clone(), database.clone()))
     }
@@ -249,7 +256,8 @@ impl Amendment {
 }
 
 impl<'a> Said<'a> {
-    /// The cause if the text is not the answer to the question. Clients print refusals too.
+    /// Returns the error message for output that cannot be parsed. It quotes the first line,
+    /// because clients also print errors such as a refused login.
     fn unexpected(&self) -> String {
         match self.text.lines().find(|line| !line.trim().is_empty()) {
             Some(line) => format!("{} answers: {}", self.pod, quoted(line)),
@@ -257,13 +265,13 @@ impl<'a> Said<'a> {
         }
     }
 
-    /// The value of a line `key:value`.
+    /// Returns the value of the first output line of the form `key:value`.
     fn field(&self, key: &str) -> Option<&'a str> {
         self.text.lines().find_map(|line| Some(line.strip_prefix(key)?.strip_prefix(':')?.trim()))
     }
 }
 
-/// What the pods have printed whose clients have succeeded.
+/// Returns the output of each pod in which the client has succeeded.
 fn outputs<'a>(answers: impl IntoIterator<Item = &'a &'a Answer>) -> Vec<Said<'a>> {
     let said = answers.into_iter().filter_map(|answer| match &answer.reply {
         Reply::Output(text) => Some(Said { pod: &answer.pod, text }),
@@ -277,12 +285,13 @@ fn all_have_answered(pending: &[&str]) -> Result<(), String> {
     pending.first().map_or(Ok(()), |pod| Err(format!("{pod} has not answered: it has no node")))
 }
 
-/// What each of the pods says, in the same order.
+/// Parses the output of each pod, keeping the order. Fails if any output cannot be parsed.
 fn each<'a, T>(all: &[Said<'a>], parse: impl Fn(&Said<'a>) -> Option<T>) -> Result<Vec<T>, String> {
     all.iter().map(|said| parse(said).ok_or_else(|| said.unexpected())).collect()
 }
 
-/// The view that all pods have. `views` has one for each of them.
+/// Returns the value on which all pods agree, or an error that names two pods which disagree.
+/// `views` has one value for each pod in `all`.
 fn agreed<T: PartialEq>(all: &[Said<'_>], views: Vec<T>) -> Result<T, String> {
     let mut views = all.iter().zip(views);
     let (first, view) = views.next().ok_or("no member has answered")?;

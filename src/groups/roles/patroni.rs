@@ -12,8 +12,8 @@ use super::seat::{Client, Control};
 use super::{Question, Role, Said, Seat, agreed, each, quoted};
 use crate::groups::engines::ASYNCHRONOUS;
 
-/// patronictl gets the configuration of the running Patroni. That configuration has passwords, and
-/// errors can quote it, so they stay in the pod.
+/// The shell script that points patronictl to the configuration file of the running Patroni. Error
+/// output is not passed on, because it can quote passwords from that file.
 const CLIENT: &str = r#"
 processes=$(echo /proc/[0-9]*)
 set -f
@@ -40,10 +40,12 @@ $limit patronictl list --format json 2>/dev/null || fail list
 ! { pg_isready || pg_isready -h 127.0.0.1; } >/dev/null 2>&1 || echo accepts:yes
 "#;
 
-/// Patroni's own figure for the lag is rounded to megabytes and seconds old, and an older Patroni
-/// shows a replica without a connection as running. So the primary names the replicas that replay
-/// within a second what it has written, and those that at least receive it. If psql fails, none is
-/// known to have caught up.
+/// The shell script that asks PostgreSQL which replicas have caught up. The primary lists the
+/// replicas that replay its writes within a second, and those that at least receive them. If psql
+/// fails, no replica is known to have caught up.
+///
+/// Patroni's own data is not enough: its lag is rounded to megabytes and is seconds old, and older
+/// versions show a disconnected replica as running.
 pub(super) const REPLICATION: &str = r#"
 export PGPASSWORD="${PATRONI_SUPERUSER_PASSWORD:-${PGPASSWORD_SUPERUSER:-${PGPASSWORD:-}}}"
 $limit psql -XAtqw -v ON_ERROR_STOP=1 -d postgres 2>/dev/null \
@@ -61,7 +63,8 @@ select 'received:' || application_name from pg_stat_replication
 END
 "#;
 
-/// The primary shuts down cleanly, and sends its replicas all that it has written.
+/// How to order a switchover with patronictl. No write is lost, because the primary shuts down
+/// cleanly and sends its replicas all that it has written.
 const CONTROL: Control = Control::Client {
     client: Client {
         program: "patronictl",
@@ -72,7 +75,8 @@ const CONTROL: Control = Control::Client {
 };
 const GIVE_ORDER: &str = "$limit patronictl $order >/dev/null 2>&1 || fail switchover";
 
-/// Fails if Patroni is paused, which no object of Kubernetes shows. It prints no configuration.
+/// A shell command that fails if Patroni is paused, which no Kubernetes object shows. It does not
+/// print the rest of the configuration.
 pub(crate) const IS_NOT_PAUSED: &str =
     r#"c=$(patronictl show-config) && ! echo "$c" | grep -iE "^pause: .?(true|on|yes|1)""#;
 
@@ -95,7 +99,8 @@ pub(crate) const PATRONI: Question = Question {
 /// The answers of all pods, which agree on the settings and the roles.
 struct Cluster<'a> {
     all: &'a [Said<'a>],
-    /// The entries of all lists. States and lags change while the pods answer, so the worst counts.
+    /// The entries of `patronictl list` from all pods. A member's state and lag can change between
+    /// the answers, so its worst entry decides.
     entries: &'a [Member],
     settings: Settings,
     leader: &'a Said<'a>,
@@ -147,20 +152,21 @@ impl<'a> Cluster<'a> {
         self.all.iter().filter(|said| said.pod != self.leader.pod)
     }
 
-    /// Why a replica does not get the writes of the leader.
+    /// Returns why a replica does not receive the leader's writes, or None if it does.
     fn link_obstacle(&self, said: &Said<'_>) -> Option<String> {
         if let Some(entry) = self.entries_of(said.pod).find(|entry| !entry.is_running()) {
             return Some(format!("is in the state \"{}\"", quoted(&entry.state)));
         }
-        // Patroni shows a server that hangs as running. Where pg_isready does not even reach the
-        // leader, it shows nothing.
+        // Patroni shows a hanging server as running, so pg_isready is checked too. Its result is
+        // ignored if it fails even on the leader.
         if said.field("accepts").is_none() && self.leader.field("accepts").is_some() {
             return Some("accepts no connections".to_owned());
         }
-        // It shows the same for a standby that has diverged, and cannot follow the leader.
+        // Patroni also shows a standby as running if it has diverged and cannot follow the leader.
         let is_cut_off = match said.field("streams") {
             Some(streams) => streams != "true",
-            // Without psql, the only sign is that a newer Patroni calls other members streaming.
+            // Without psql, the only sign is that Patroni shows other members as `streaming`, but
+            // not this one. Older versions never show that state.
             None => {
                 self.entries.iter().any(|entry| entry.state == "streaming")
                     && self.entries_of(said.pod).any(|entry| entry.state != "streaming")
@@ -169,13 +175,13 @@ impl<'a> Cluster<'a> {
         is_cut_off.then(|| "does not stream from the leader".to_owned())
     }
 
-    /// Why Patroni would find the data of a replica too old.
+    /// Returns why Patroni would consider a replica's data too old to promote it, if it would.
     fn position_obstacle(&self, entry: &Member) -> Option<String> {
         let Settings { checks_timeline, lag_bytes_max, .. } = self.settings;
         if lag_bytes_max < 0 {
             return Some("is ruled out by a negative maximum_lag_on_failover".to_owned());
         }
-        // Patroni's figures are seconds old, so a busy replica seems to lag. The leader knows best.
+        // Patroni's lag is seconds old, so a busy replica seems to lag. Trust the leader's report.
         let keeps_up = ["caught-up:", "received:"]
             .into_iter()
             .any(|prefix| named(self.leader, prefix).contains(&entry.name.as_str()));
@@ -189,7 +195,7 @@ impl<'a> Cluster<'a> {
         if keeps_up { None } else { entry.lag_obstacle(lag_bytes_max) }
     }
 
-    /// Why Patroni would not promote a replica.
+    /// Returns why Patroni would not promote a replica, or None if it would.
     fn obstacle(&self, said: &Said<'_>) -> Option<String> {
         if self.settings.is_paused {
             return Some("is not promoted while Patroni is paused".to_owned());
@@ -202,8 +208,8 @@ impl<'a> Cluster<'a> {
         self.link_obstacle(said).or_else(|| self.entries_of(said.pod).find_map(of_entry))
     }
 
-    /// In quorum mode, a standby needs the votes of the others. One that is down, or that a tag
-    /// rules out, does not vote.
+    /// In quorum mode, fails if a quorum standby is down or excluded by a tag. Such a standby does
+    /// not vote, and another standby may need its vote to be promoted.
     fn check_quorum(&self) -> Result<(), String> {
         let voters = self.replicas().filter(|said| {
             self.settings.mode == Mode::Quorum
@@ -258,8 +264,9 @@ fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
     let replicas =
         cluster.replicas().map(|said| Replica { pod: said.pod, obstacle: cluster.obstacle(said) });
     let replicas: Vec<Replica<'_>> = replicas.collect();
-    // Plans need the roles to see a pause, and to rebuild a lost member. The requirement for a
-    // failover then shows that no replica can take over.
+    // A paused Patroni or a pending member is no error, because plans need the roles to see the
+    // pause and to rebuild a lost member. The failover requirement then shows if no replica can
+    // take over.
     if !settings.is_paused {
         cluster.check_quorum()?;
         if pending.is_empty() {

@@ -8,8 +8,9 @@ pub(super) use self::sentinel::watch_these_servers;
 use super::Question;
 use super::seat::{Client, Control};
 
-/// The variables are those of the Bitnami charts, the Opstree operator and the chart redis-ha.
-/// Kubernetes sets `REDIS_PORT` to a URL if a Service is named `redis`, so a port must be a number.
+/// The shell script that prepares redis-cli with the pod's port, password and certificates. It
+/// reads the variables of the Bitnami charts, the Opstree operator and the redis-ha chart. It
+/// ignores ports that are not numbers, because a Service named `redis` makes `REDIS_PORT` a URL.
 const CLIENT: &str = r#"
 cli=$(command -v redis-cli || command -v valkey-cli) ||
   { echo "the container has neither redis-cli nor valkey-cli" >&2; exit 9; }
@@ -39,19 +40,21 @@ esac
 set -- $limit "$cli" "$@" -p "${port:-$default_port}"
 "#;
 const OF_SERVER: &str = "prefixes='REDIS_ VALKEY_' default_port=6379 auth=${AUTH:-}";
-/// A sentinel has the password and the certificates of its server, unless it has its own.
+/// The script's settings for a sentinel. A sentinel uses the password and certificates of its Redis
+/// server, unless it has its own.
 const OF_SENTINEL: &str = "
 unset REDIS_PORT REDIS_PORT_NUMBER REDIS_TLS_PORT REDIS_TLS_PORT_NUMBER
 unset VALKEY_PORT VALKEY_PORT_NUMBER VALKEY_TLS_PORT VALKEY_TLS_PORT_NUMBER
 prefixes='REDIS_SENTINEL_ VALKEY_SENTINEL_ SENTINEL_ REDIS_ VALKEY_'
 default_port=26379 auth=${SENTINELAUTH:-}";
 
-/// CONFIG can be disabled. Its answer matters only if INFO shows that the setting is on.
+/// The script that prints the replication state. A failure of `CONFIG GET` is ignored: the command
+/// can be disabled, and is only needed if `INFO` shows that `min-replicas-to-write` is set.
 const REPLICATION: &str = r#"
 "$@" info replication || failed
 "$@" config get min-replicas-to-write 2>/dev/null || true
 "#;
-/// Sentinels know the master by this id.
+/// The script that prints the server's `run_id`, by which sentinels identify their master.
 const RUN_ID: &str = r#"
 "$@" info server 2>/dev/null | while read -r line; do
   case $line in run_id:*) echo "$line" ;; esac
@@ -96,8 +99,9 @@ pub(in crate::groups) const SENTINEL: Question = Question {
     ..REDIS_REPLICATION
 };
 
-/// Without FORCE or TAKEOVER, a master pauses its clients until the replica has all writes.
-/// Sentinel has no such order: its failover loses the writes of clients that stay connected.
+/// How to order a switchover in a Redis Cluster. `CLUSTER FAILOVER` without FORCE or TAKEOVER loses
+/// no write, because the master pauses its clients until the replica has caught up. Sentinel has no
+/// such command: its failover loses the writes of clients that stay connected.
 const CONTROL: Control = Control::Client {
     client: Client {
         program: "redis-cli",

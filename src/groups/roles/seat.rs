@@ -1,4 +1,4 @@
-//! The roles that Quorate can change, and how it tells a database to change them.
+//! The roles that Quorate can change, and the commands that make a database change them.
 
 use super::PRELUDE;
 use crate::model::Str;
@@ -7,7 +7,7 @@ use crate::model::Str;
 #[derive(Clone, Debug)]
 pub(crate) struct Seat {
     pub control: &'static Control,
-    /// A failover does not change this number.
+    /// The number of the member's shard. A failover does not change it.
     pub shard: usize,
     pub is_primary: bool,
     /// False for a replica that its database would not promote.
@@ -16,26 +16,28 @@ pub(crate) struct Seat {
     pub(super) master_id: Option<Str>,
 }
 
-/// How to change the roles of a database. No order loses an acknowledged write.
+/// How to order a switchover in a database. None of these ways loses an acknowledged write.
 #[derive(Debug)]
 pub(crate) enum Control {
-    /// Its members take the orders.
+    /// A client program in a member's pod sends the command.
     Client {
         client: Client,
-        /// The order for the replica with this name to become the primary.
+        /// Returns the client's arguments that make the replica with this name the primary.
         take_over: fn(&str) -> Vec<String>,
     },
-    /// The operator reads them from the status of its custom resource.
+    /// Quorate patches the status of the custom resource, and the operator makes the switchover.
     CloudNativePg,
 }
 
-/// A program in the pods of a database that takes orders.
+/// A command-line client in the pods of a database, such as `patronictl`.
 #[derive(Debug)]
 pub(crate) struct Client {
     pub program: &'static str,
-    /// The parts of a script that runs it with the credentials of the pod, and with its arguments.
+    /// The parts of a shell script that runs the program with the pod's credentials, and passes its
+    /// own arguments on.
     pub(super) script: &'static [&'static str],
-    /// False if the program is worth a try in an image without a shell.
+    /// Whether the program works only through the script. If false, it is run directly in images
+    /// that have no shell.
     pub needs_script: bool,
 }
 
@@ -46,17 +48,17 @@ impl Client {
 }
 
 impl Seat {
-    /// Whether the database has shards, and its replicas can go from one to another.
+    /// Whether the member belongs to a Redis Cluster, where replicas can change their shard.
     pub fn is_in_cluster(&self) -> bool {
         self.master_id.is_some()
     }
 
-    /// The node id of the master of its shard. Empty outside of a cluster.
+    /// Returns the node id of the master of the member's shard. Empty outside of a Redis Cluster.
     pub fn master_id(&self) -> &str {
         self.master_id.as_deref().unwrap_or_default()
     }
 
-    /// Whether the member and its primary have had no other roles in between, as far as it shows.
+    /// Whether two observations of a member show the same shard, the same role and the same master.
     pub fn is_same(&self, other: &Self) -> bool {
         (self.shard, self.is_primary, &self.master_id)
             == (other.shard, other.is_primary, &other.master_id)

@@ -22,7 +22,8 @@ fn read(text: &str) -> Result<Vec<Role>, String> {
     (QUESTIONS.iter().find(|question| question.name == name).unwrap().read)(&said, &pending)
 }
 
-/// A letter for each pod: the primary, a replica that may lead now, one that only follows, or none.
+/// Returns a letter for each pod: `P` for a primary, `r` for a replica that can be promoted, `f`
+/// for a replica that cannot, and `-` for a pod whose role Quorate cannot change.
 fn seats(text: &str) -> String {
     let letter = |role: Role| match role.seat {
         Some(Seat { is_primary: true, .. }) => 'P',

@@ -1,4 +1,5 @@
-//! An entry of `patronictl list`, and what in it keeps Patroni from promoting the member.
+//! Parses an entry of `patronictl list`, and finds reasons why Patroni would not promote the
+//! member.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +8,7 @@ use serde_json::Value;
 
 use crate::groups::roles::quoted;
 
-/// The tags that Patroni 4.1 reads. It only passes others on, as labels of the user.
+/// The tags that Patroni 4.1 acts on. It treats any other tag as a user's label, and only shows it.
 const KNOWN_TAGS: [&str; 8] = [
     "clonefrom",
     "failover_priority",
@@ -29,13 +30,13 @@ pub(super) struct Member {
     pub state: String,
     #[serde(default)]
     pub cluster: String,
-    /// Only Citus has groups.
+    /// The member's Citus group. None for clusters without Citus.
     pub group: Option<u64>,
     #[serde(default, rename = "TL")]
     timeline: Value,
     tags: Option<BTreeMap<String, Value>>,
-    /// The columns with the lag differ between releases. The host and a pending or scheduled
-    /// restart prevent no failover.
+    /// All other columns. They include the lag, whose column names differ between releases. The
+    /// rest, such as the host or a pending restart, never prevent a failover.
     #[serde(flatten)]
     columns: BTreeMap<String, Value>,
 }
@@ -45,7 +46,7 @@ impl Member {
         self.role == "Leader" || self.is_standby_leader()
     }
 
-    /// Whether it leads a cluster that follows a primary elsewhere.
+    /// Whether this member leads a standby cluster, which replicates from a primary elsewhere.
     pub fn is_standby_leader(&self) -> bool {
         self.role == "Standby Leader"
     }
@@ -67,7 +68,7 @@ impl Member {
         self.timeline.as_u64()
     }
 
-    /// Whether Patroni may choose it as a synchronous standby.
+    /// Whether Patroni may choose this member as a synchronous standby.
     pub fn may_confirm(&self) -> bool {
         !self.has_switch("nosync") && self.has_priority("sync_priority")
     }
@@ -76,10 +77,11 @@ impl Member {
         let (key, value) = self.tags.iter().flatten().find(|(key, value)| match key.as_str() {
             "nofailover" => self.has_switch(key),
             "failover_priority" => !self.has_priority(key),
-            // Unlike the other switches, this one is parsed.
+            // Patroni parses this tag as a boolean, so "false" is off, unlike in its other tags.
             "nostream" => ["true", "on", "yes", "1"].contains(&&*unquoted(value).to_lowercase()),
             key if KNOWN_TAGS.contains(&key) => false,
-            // A later release may read a tag that looks like its switches.
+            // To be safe, an unknown tag counts as an obstacle if its name looks like one that a
+            // later Patroni could act on.
             key => key.contains("failover") || (key.starts_with("no") && **value == true),
         })?;
         let tag = quoted(&format!("{key}: {value}"));
@@ -89,7 +91,8 @@ impl Member {
         })
     }
 
-    /// Patroni compares what a replica has received or replayed, whichever is more, with the limit.
+    /// Returns a reason if the replica's lag is unknown or above `bytes_max`. Like Patroni, this
+    /// uses the smaller of the receive lag and the replay lag.
     pub fn lag_obstacle(&self, bytes_max: i64) -> Option<String> {
         let lags = self.columns.iter().filter(|(title, _)| title.contains("Lag"));
         let Some(megabytes) = lags.filter_map(|(_, lag)| lag.as_i64()).min() else {
@@ -104,7 +107,8 @@ impl Member {
         self.tags.as_ref()?.get(key).filter(|value| !value.is_null())
     }
 
-    /// Patroni takes the truth value of Python, in which any string but the empty one is true.
+    /// Whether a tag is on. Patroni uses Python's truth value, so any non-empty string is true,
+    /// even "false".
     fn has_switch(&self, key: &str) -> bool {
         self.tag(key).is_some_and(|value| *value != false && *value != 0 && *value != "")
     }

@@ -12,7 +12,7 @@ pub(super) enum Mode {
     Asynchronous,
     /// Only the standbys that Patroni has chosen can be promoted.
     Synchronous,
-    /// Any standby confirms writes.
+    /// Any of the standbys can confirm a write.
     Quorum,
 }
 
@@ -48,7 +48,8 @@ impl Settings {
             _ => Mode::Asynchronous,
         };
         let standbys = setting("synchronous_node_count").map_or(Ok(1), |count| count.parse());
-        // Patroni also reads other notations than decimal numbers. For these, no lag is allowed.
+        // Patroni also accepts notations such as `32MB`. To be safe, these are read as a limit of
+        // 0.
         let lag = setting("maximum_lag_on_failover").map(|bytes| bytes.parse().unwrap_or(0));
         Ok(Self {
             mode,
@@ -60,7 +61,8 @@ impl Settings {
         })
     }
 
-    /// Patroni ignores some settings in a cluster that follows a primary elsewhere.
+    /// Returns the settings that apply in a standby cluster, which replicates from a primary
+    /// elsewhere. Patroni ignores synchronous mode and the timeline check there.
     pub fn of_standby_cluster(self) -> Self {
         Self { mode: Mode::Asynchronous, is_strict: false, checks_timeline: false, ..self }
     }

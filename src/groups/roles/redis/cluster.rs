@@ -21,14 +21,14 @@ struct Node<'a> {
     place: Place<'a>,
     flags: Vec<&'a str>,
     link: &'a str,
-    /// Whether it gives a slot to another master, or takes one.
+    /// Whether a slot is being migrated to or from this node.
     is_migrating: bool,
 }
 
 /// The part of a line on which all servers have to agree.
 #[derive(PartialEq)]
 struct Place<'a> {
-    /// The id of its master; none for a master.
+    /// The id of the node's master; None if the node is a master.
     master: Option<&'a str>,
     /// The first and the last slot of each range.
     slots: Vec<(u32, u32)>,
@@ -36,12 +36,13 @@ struct Place<'a> {
 
 /// What one server knows about its cluster.
 struct View<'a> {
-    /// After a restart, its own line can have an old address, so only the id tells the pod.
+    /// The node id of the server that has answered. Only the id identifies its pod, because its own
+    /// line can have an old address after a restart.
     myself: &'a str,
     nodes: BTreeMap<&'a str, Node<'a>>,
 }
 
-/// What all servers agree on.
+/// The layout of the Redis Cluster, on which all its servers agree.
 struct Cluster<'a> {
     /// The answers by node id.
     servers: BTreeMap<&'a str, Said<'a>>,
@@ -56,7 +57,7 @@ impl<'a> Node<'a> {
         let [id, _, flags, master, _, _, _, link, slots @ ..] = words.as_slice() else {
             return None;
         };
-        // An id becomes a word of an order.
+        // Accept only hexadecimal ids, because an id is later used as an argument of a command.
         if !id.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             return None;
         }
@@ -72,14 +73,15 @@ impl<'a> Node<'a> {
         Some((*id, Self { place, flags, link, is_migrating }))
     }
 
-    /// What puts a failover in doubt, to be read after the name of the node.
+    /// Returns a problem of this node that could prevent a failover, as a phrase that follows its
+    /// name.
     fn trouble(&self) -> Option<String> {
         if let Some(flag) = self.flags.iter().find(|flag| !HEALTHY_FLAGS.contains(flag)) {
             Some(format!("has the flag \"{}\"", quoted(flag)))
         } else if self.link != "connected" {
             Some(format!("is {}", quoted(self.link)))
         } else if self.is_migrating {
-            // A replica of Redis does not know which keys have left the slot.
+            // A failover during a migration is unsafe: replicas do not know which keys have moved.
             Some("migrates a slot".to_owned())
         } else if self.place.master.is_some() && !self.place.slots.is_empty() {
             Some("has slots, but is no master".to_owned())
@@ -91,7 +93,7 @@ impl<'a> Node<'a> {
 
 impl<'a> View<'a> {
     fn parse(said: &Said<'a>) -> Option<Self> {
-        // The lines of INFO follow a heading.
+        // The node list ends where the output of `INFO` starts, with a `#` heading.
         let lines = said.text.lines().take_while(|line| !line.starts_with('#'));
         let nodes = lines.filter(|line| !line.trim().is_empty()).map(Node::parse);
         let nodes: BTreeMap<&str, Node<'_>> = nodes.collect::<Option<_>>()?;
@@ -101,7 +103,8 @@ impl<'a> View<'a> {
 }
 
 impl<'a> Cluster<'a> {
-    /// `views` has one view for each answer.
+    /// Combines the servers' views, one for each answer in `all`. Fails if they disagree, or if a
+    /// node is unhealthy.
     fn of(all: &[Said<'a>], views: &'a [View<'a>]) -> Result<Self, String> {
         let ids = views.iter().map(|view| view.myself);
         let servers: BTreeMap<&str, Said<'_>> = ids.zip(all.iter().copied()).collect();
@@ -115,7 +118,8 @@ impl<'a> Cluster<'a> {
             let mut places = BTreeMap::new();
             for (id, node) in &view.nodes {
                 let Some(Said { pod, .. }) = servers.get(id) else {
-                    // Servers remember replaced pods for ever. Without slots, these have no effect.
+                    // Servers never forget replaced pods. Such an entry is harmless if it has no
+                    // slots.
                     if node.place.slots.is_empty() {
                         continue;
                     }
@@ -132,7 +136,8 @@ impl<'a> Cluster<'a> {
         Ok(Self { servers, places: agreed(all, layouts)?, excluded })
     }
 
-    /// The masters with their ids, in the order of their slots, which a failover does not change.
+    /// Returns the masters with their node ids, sorted by their slots, so that a failover does not
+    /// change the order. Fails unless all slots have a master.
     fn masters(&self) -> Result<Vec<(&'a str, Said<'a>)>, String> {
         let ranges = self.places.values().flat_map(|place| &place.slots);
         let served = ranges.fold(0_u32, |sum, (first, last)| sum.saturating_add(last - first + 1));
@@ -146,7 +151,7 @@ impl<'a> Cluster<'a> {
         Ok(masters)
     }
 
-    /// The roles of a master and of its replicas that can take over, by pod.
+    /// Returns the roles in one shard, by pod: the master, and the replicas that can take over.
     fn shard(
         &self,
         number: usize,
@@ -173,7 +178,7 @@ impl<'a> Cluster<'a> {
         if confirming > 0 {
             need = with_confirming(need, confirming);
         }
-        // A change of roles takes a replica away for a while, which must not stop the writes.
+        // A switchover takes a replica away for a while. Allow it only if writes can continue.
         let may_change = confirming == 0 || family.linked().count() > confirming as usize;
         let pods = [master.pod].into_iter().chain(candidates.map(|replica| replica.pod));
         let roles = pods.map(|pod| {
@@ -209,7 +214,8 @@ pub(super) fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, Stri
     }
     let roles = all.iter().map(|said| {
         let mut role = in_shards.remove(said.pod).unwrap_or_default();
-        // A pod that counts in no shard still belongs to the database.
+        // A pod that is in no shard joins the masters' group without a vote, so that it remains a
+        // member of the database.
         if role.is_primary || role.needs.is_empty() {
             role.needs.insert(0, Need { voter: role.is_primary, ..majority.clone() });
         }

@@ -1,18 +1,21 @@
 //! Reads `INFO replication`: which server is the master, and which replicas follow it.
 //!
-//! Fields that are not named here are counters, offsets and sizes, on which no failover depends.
+//! The parser ignores all other fields. They are counters, offsets and sizes, on which no failover
+//! depends.
 
 use core::net::IpAddr;
 
 use crate::groups::roles::failover::{Replica, any_can_take_over, confirmation, failover};
 use crate::groups::roles::{Role, Said, all_have_answered, each, quoted};
 
-/// A replica acknowledges each second. This is the default of `min-replicas-max-lag`.
+/// The most lag of a healthy replica, which acknowledges each second. The value is the default of
+/// `min-replicas-max-lag`.
 const LAG_SECONDS_MAX: u64 = 10;
-/// An idle master pings each ten seconds. This is the default of `repl-timeout`.
+/// The longest silence of a healthy master, which pings every ten seconds when idle. The value is
+/// the default of `repl-timeout`.
 const SILENCE_SECONDS_MAX: i64 = 60;
 
-/// Where a replica or a sentinel looks for the master.
+/// The address of the master, as a replica or a sentinel knows it.
 #[derive(Clone, Copy)]
 pub(super) struct Address<'a> {
     pub host: &'a str,
@@ -24,7 +27,8 @@ impl<'a> Address<'a> {
         Some(Self { host: replica.field("master_host")?, port: replica.field("master_port")? })
     }
 
-    /// A name and an IP address can be the same host, and so can a short name and a full one.
+    /// Whether two addresses certainly differ. A name and an IP address can be the same host, and
+    /// so can a short name and a full one, so these do not count as different.
     pub fn differs_from(self, other: Self) -> bool {
         let hosts_differ = match (self.host.parse::<IpAddr>(), other.host.parse::<IpAddr>()) {
             (Ok(own), Ok(other)) => own != other,
@@ -66,7 +70,8 @@ impl<'a> Family<'a> {
         }
     }
 
-    /// Why a replica does not get the writes of the master. It is then soon too old to be promoted.
+    /// Returns why a replica does not receive the master's writes, or None if it does. The data of
+    /// such a replica is soon too old for a promotion.
     pub fn link_obstacle(&self, replica: &Said<'_>) -> Option<String> {
         let is_not = |key, good| replica.field(key).is_some_and(|value| value != good);
         let is_silent = replica.field("master_last_io_seconds_ago").is_some_and(|seconds| {
@@ -83,13 +88,13 @@ impl<'a> Family<'a> {
         }
     }
 
-    /// The replicas that get the writes of the master, by their own word.
+    /// Returns the replicas that report a working link to the master.
     pub fn linked(&self) -> impl Iterator<Item = &Said<'a>> {
         self.replicas.iter().filter(|replica| self.link_obstacle(replica).is_none())
     }
 
-    /// Fails if the roles are changing, or if the master and its replicas contradict each other.
-    /// The master knows its replicas only by address, so nothing shows which pod is affected.
+    /// Fails if a failover is in progress, or if the master and its replicas contradict each other.
+    /// No single replica can be excluded instead, because the master knows them only by address.
     pub fn check(&self) -> Result<(), String> {
         for said in self.servers() {
             let state = said.field("master_failover_state");
@@ -117,11 +122,11 @@ impl<'a> Family<'a> {
         }
     }
 
-    /// How many replicas a write needs. Each server has its own `min-replicas-to-write`, and any
-    /// can become the master.
+    /// Returns how many replicas a write needs: the largest `min-replicas-to-write` of all servers,
+    /// because any of them can become the master.
     pub fn confirming(&self) -> Result<u32, String> {
         let mut most = 0;
-        // Only a server that has the setting shows this field.
+        // `INFO` has this field only if `min-replicas-to-write` is set on the server.
         for said in self.servers().filter(|said| said.field("min_slaves_good_slaves").is_some()) {
             let count = min_replicas_to_write(said).ok_or_else(|| {
                 format!(
@@ -152,14 +157,16 @@ impl<'a> Family<'a> {
     }
 }
 
-/// Sentinel promotes no replica with the priority 0. A Redis Cluster ignores the priority.
+/// Whether the replica's priority is above 0. Sentinel never promotes a replica with priority 0,
+/// whereas a Redis Cluster ignores the priority.
 pub(super) fn has_priority(replica: &Said<'_>) -> bool {
     let mut priorities =
         ["slave_priority", "replica_priority"].into_iter().filter_map(|key| replica.field(key));
     priorities.all(|priority| priority.parse().is_ok_and(|priority: u32| priority > 0))
 }
 
-/// Counts the lines like `slave0:ip=10.0.0.1,port=6379,state=online,offset=28,lag=0`.
+/// Returns how many of the master's replicas are online and do not lag, from lines like
+/// `slave0:ip=10.0.0.1,port=6379,state=online,offset=28,lag=0`.
 fn online_replicas(master: &Said<'_>) -> Option<usize> {
     let connected: usize = master.field("connected_slaves")?.parse().unwrap_or(0);
     let lines = master.text.lines().filter_map(|line| line.strip_prefix("slave")?.split_once(':'));
@@ -172,7 +179,7 @@ fn online_replicas(master: &Said<'_>) -> Option<usize> {
     Some(connected.saturating_sub(lines.filter(|(_, line)| !is_online(line)).count()))
 }
 
-/// `CONFIG GET` prints the name and the value in two lines.
+/// Reads the value from the output of `CONFIG GET`, which prints it on the line after the name.
 fn min_replicas_to_write(said: &Said<'_>) -> Option<u32> {
     let mut lines = said.text.lines().map(str::trim);
     lines.find(|line| *line == "min-replicas-to-write")?;

@@ -1,6 +1,7 @@
 //! Reads what sentinels say about their masters, their replicas and each other.
 //!
-//! Fields that are not named here are timers, epochs and scripts, which prevent no failover.
+//! The parser ignores all other fields. They are timers, epochs and scripts, which do not prevent a
+//! failover.
 
 use std::collections::BTreeMap;
 
@@ -16,24 +17,26 @@ struct Watch<'a> {
     sentinel: &'a str,
     name: &'a str,
     flags: &'a str,
-    /// The role that the watched server last gave itself.
+    /// The role that the watched server last reported to the sentinel.
     reported_role: Option<&'a str>,
     address: Option<Address<'a>>,
     /// Identifies the process of the master, whatever address it has.
     run_id: Option<&'a str>,
     quorum: u32,
-    /// All sentinels that it has ever seen, with itself.
+    /// The number of sentinels that this sentinel has ever seen, including itself.
     sentinels: u32,
-    /// All replicas that it has ever seen.
+    /// The number of replicas that this sentinel has ever seen.
     replica_count: usize,
-    /// It lists no replica that has `replica-announced no`. Older dumps have no list.
+    /// The replicas that the sentinel lists, which excludes those with `replica-announced no`.
+    /// Empty in older dumps.
     replicas: Vec<Entry<'a>>,
     /// The answer to `SENTINEL CKQUORUM`. Older dumps lack it.
     quorum_check: Option<&'a str>,
 }
 
 impl<'a> Watch<'a> {
-    /// None unless the sentinel watches at least one master.
+    /// Parses the masters that a sentinel watches. Returns None if there are none, or on bad
+    /// output.
     fn all(said: &Said<'a>) -> Option<Vec<Self>> {
         let watches = entries(said.text.lines()).into_iter().map(|master| {
             let field = |key: &str| master.get(key).copied();
@@ -59,12 +62,14 @@ impl<'a> Watch<'a> {
         watches.collect::<Option<Vec<_>>>().filter(|watches| !watches.is_empty())
     }
 
-    /// A failover needs the quorum, and a majority of all sentinels that were ever seen.
+    /// Returns how many sentinels a failover needs: the configured quorum, or a majority of all
+    /// sentinels ever seen, whichever is more.
     fn needed(&self) -> u32 {
         self.quorum.max(self.sentinels / 2 + 1)
     }
 
-    /// How many replicas it could promote, at most. Any flag but `slave` rules a replica out.
+    /// Returns the most replicas that this sentinel could promote. A replica is excluded if it has
+    /// priority 0, or any other flag than `slave`.
     fn promotable(&self) -> usize {
         let is_out = |replica: &&Entry<'_>| {
             replica.get("flags") != Some(&"slave") || replica.get("slave-priority") == Some(&"0")
@@ -104,7 +109,8 @@ impl<'a> Watch<'a> {
         Err(format!("the sentinel in {} {trouble}", self.sentinel))
     }
 
-    /// Without run ids, the address has to be the one that the replicas follow.
+    /// Whether the watched master is the master of `family`. Compares run ids if both are known,
+    /// and otherwise the watched address with the address that the replicas follow.
     fn is_of(&self, family: &Family<'_>) -> bool {
         if let Some((watched, own)) = self.run_id.zip(family.master.field("run_id")) {
             return watched == own;
@@ -114,7 +120,8 @@ impl<'a> Watch<'a> {
     }
 }
 
-/// Keys and values alternate in the lines up to the next heading. Each entry starts with its name.
+/// Parses alternating lines of keys and values, up to the next heading. The key `name` starts a new
+/// entry.
 fn entries<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Entry<'a>> {
     let mut lines = lines.take_while(|line| !line.starts_with("# ")).map(str::trim);
     let mut entries = Vec::new();

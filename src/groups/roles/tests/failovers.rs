@@ -9,7 +9,7 @@ const SHARDS: &str = include_str!("../../../../fuzz/corpus/answers/redis-cluster
 const BUSY: &str = include_str!("../../../../fuzz/corpus/answers/patroni-busy");
 const STATUS: &str = include_str!("../../../../fuzz/corpus/answers/etcd-status");
 
-/// Replaces each `old`, of which there must be one.
+/// Replaces each occurrence of `old`. Panics if there is none.
 #[track_caller]
 fn edit(text: &str, old: &str, new: &str) -> String {
     assert!(text.contains(old), "{old}");
@@ -23,7 +23,8 @@ fn edit_first(text: &str, old: &str, new: &str) -> String {
     text.replacen(old, new, 1)
 }
 
-/// The pods that count in a requirement, like `db-0 db-2`, or why the roles are not known.
+/// Returns the pods that take part in a requirement, like `db-0 db-2`, or why the roles are
+/// unknown.
 fn members(text: &str, requirement: &str) -> String {
     let roles = match read(text) {
         Ok(roles) => roles,
@@ -45,7 +46,8 @@ fn check_unknown(text: &str, expected: &str) {
     assert!(cause.contains(expected), "expected {expected:?}, found {cause:?}");
 }
 
-/// Why the roles are not known if one database has both servers and sentinels.
+/// Reads the answers of Redis servers and sentinels as one database. Returns why its roles are
+/// unknown, or an empty string if they are known.
 fn failure_of_both(servers: &str, sentinels: &str) -> String {
     let mut answers = Vec::new();
     for text in [servers, sentinels] {
@@ -61,7 +63,8 @@ fn failure_of_both(servers: &str, sentinels: &str) -> String {
     roles.failure(&"shop".into(), &"db".into()).map(ToString::to_string).unwrap_or_default()
 }
 
-/// Patroni's answers if db-1 has these columns, and the leader does not vouch for it.
+/// Returns Patroni's answers with extra columns for db-1, and without the leader's report that db-1
+/// has caught up.
 fn patroni_with(columns: &str) -> String {
     let entry = r#""Member": "db-1", "Role": "Replica", "State": "running", "TL": 1"#;
     let text = edit(POSTGRESQL, entry, &format!("{entry}, {columns}"));
@@ -147,7 +150,7 @@ fn a_replica_of_redis_counts_only_while_it_follows_the_master() {
         check_candidates(&edit_first(&servers, old, new), "db-0 db-2");
         check_unknown(&edit(&servers, old, new), "no replica can take over: db-1 ");
     }
-    // Sentinel hides such a replica from clients, and still promotes it.
+    // Sentinel hides a replica with `replica-announced no` from clients, but still promotes it.
     check_candidates(&edit(&servers, "announced:1", "announced:0"), "db-0 db-1 db-2");
 
     for (old, new, cause) in [
