@@ -1,4 +1,5 @@
-//! Admission policies that stamp our schedulerName on pods whose operators cannot set it.
+//! Generates admission policies that set ("stamp") Quorate's `schedulerName` on pods whose
+//! operators cannot set it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,26 +9,27 @@ use super::preset::{Preset, PresetPart};
 use crate::api::DEFAULT_SCHEDULERS;
 use crate::model::{LabelSelector, LabelSelectorRequirement, Str};
 
-/// The label and the value of namespaces whose pods are stamped.
+/// The key and the value of the namespace label that turns the admission policies on for a
+/// namespace.
 pub const NAMESPACE_LABEL: (&str, &str) = ("quorate.dev/schedule", "enabled");
-/// Pods with this label, whatever its value, are left alone.
+/// The admission policies do not change pods that have this label, whatever its value.
 pub const BREAK_GLASS_LABEL: &str = "quorate.dev/break-glass";
 
-/// What to stamp.
+/// The changes that the admission policies make to a new pod.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stamp {
     pub scheduler_name: Str,
-    /// The labels of nodes over which to stamp spread constraints, which cluster autoscalers can
-    /// see.
+    /// The node labels for which pods get a topology spread constraint. Unlike Quorate's own rules,
+    /// these constraints are visible to cluster autoscalers.
     pub spread: Vec<Str>,
 }
 
-/// A MutatingAdmissionPolicy and its binding for each kind of pods that the preset knows, and for
-/// the pods that mount the claims of members before these do.
+/// Returns a MutatingAdmissionPolicy and its binding for each kind of pod that the preset knows.
+/// Pods that mount a new member's claim before the member does, such as init Jobs, get their own.
 pub fn manifests(preset: &Preset, stamp: &Stamp) -> Vec<Value> {
     let mut manifests = Vec::new();
     for (index, part) in preset.parts.iter().enumerate() {
-        // Parts may count the same pods in two ways.
+        // Two parts of a preset can select the same pods, which need only one policy.
         let mut before = preset.parts[..index].iter();
         if before.any(|other| other.selector == part.selector) {
             continue;
@@ -38,8 +40,9 @@ pub fn manifests(preset: &Preset, stamp: &Stamp) -> Vec<Value> {
             manifests.extend([policy, binding(&name)]);
             continue;
         };
-        // The volumes of these members are made where the first consumers run. A constraint on the
-        // members would come too late, and could forbid the zone of their volumes.
+        // The volumes of these members are created where the first pod that mounts them runs. A
+        // spread constraint on the members would come too late, and could forbid the zone of their
+        // volumes.
         let no_spread = Stamp { spread: Vec::new(), ..stamp.clone() };
         let members = policy(&name, part, &part.selector, &part.selector, &no_spread);
         manifests.extend([members, binding(&name)]);
@@ -50,9 +53,9 @@ pub fn manifests(preset: &Preset, stamp: &Stamp) -> Vec<Value> {
     manifests
 }
 
-/// Selects the members and their first consumers. Jobs that have finished do not count, so a
-/// constraint that selects only them would not see the members that are there. A selector has no
-/// "or": this one keeps the labels that both have.
+/// Returns a selector that matches both the members and the Jobs that mount their claims first.
+/// Spread constraints ignore finished Jobs, so a selector for the Jobs alone would not show where
+/// members already run. A selector has no "or", so this one uses the label keys that both have.
 fn members_and(part: &PresetPart, first: &LabelSelector) -> LabelSelector {
     let mut members = required_labels(&part.selector);
     if let Some(key) = &part.member {
@@ -71,7 +74,8 @@ fn members_and(part: &PresetPart, first: &LabelSelector) -> LabelSelector {
     LabelSelector { match_expressions: both.map(requirement).collect(), ..LabelSelector::default() }
 }
 
-/// The labels that a pod needs to match, with their values. No values stand for any.
+/// Returns the label keys that a selector requires, each with its allowed values. An empty set
+/// allows any value.
 fn required_labels(selector: &LabelSelector) -> BTreeMap<&Str, BTreeSet<&Str>> {
     let labels = selector.match_labels.iter().map(|(key, value)| (key, BTreeSet::from([value])));
     let requirements = selector.match_expressions.iter();
@@ -79,8 +83,8 @@ fn required_labels(selector: &LabelSelector) -> BTreeMap<&Str, BTreeSet<&Str>> {
     positive.map(|one| (&one.key, one.values.iter().collect())).chain(labels).collect()
 }
 
-/// Stamps the pods of this selector, which belong to one part of a preset. Spread constraints count
-/// those that `counted` selects.
+/// Returns the admission policy for the pods that match `selector`, which belong to one part of a
+/// preset. Its spread constraints count the pods that match `counted`.
 fn policy(
     name: &str,
     part: &PresetPart,
@@ -95,7 +99,8 @@ fn policy(
             "expression": format!("Object{{spec: Object.spec{{schedulerName: {scheduler}}}}}"),
         },
     });
-    // An ApplyConfiguration may not write lists that are replaced as a whole, as selectors are.
+    // Spread constraints are added with a JSONPatch. An ApplyConfiguration may not write atomic
+    // values, such as their selectors.
     let spread = stamp.spread.iter().filter_map(|key| spread(part, counted, key)).map(
         |expression| json!({"patchType": "JSONPatch", "jsonPatch": {"expression": expression}}),
     );
@@ -109,7 +114,7 @@ fn policy(
         "kind": "MutatingAdmissionPolicy",
         "metadata": {"name": name},
         "spec": {
-            // Without the change, another scheduler would place the pod. It is better to reject it.
+            // If the policy fails, reject the pod. Otherwise, another scheduler would place it.
             "failurePolicy": "Fail",
             "reinvocationPolicy": "Never",
             "matchConstraints": {
@@ -138,7 +143,7 @@ fn binding(name: &str) -> Value {
     })
 }
 
-/// The preset's selector, and no break-glass label.
+/// Returns the selector as JSON, extended to exclude pods with the break-glass label.
 fn object_selector(selector: &LabelSelector) -> Value {
     let own = selector.match_expressions.iter().map(|requirement| json!(requirement));
     let no_break_glass = json!({"key": BREAK_GLASS_LABEL, "operator": "DoesNotExist"});
@@ -151,10 +156,12 @@ fn object_selector(selector: &LabelSelector) -> Value {
     Value::Object(written)
 }
 
-/// Adds a spread constraint among the pods of one group, unless the pod has one over this label.
-/// Pods whose labels do not tell one cluster from another get none: it would spread all clusters of
-/// the namespace as if they were one. Domains whose nodes all have a taint do not count: otherwise,
-/// after the failure of a zone, members that restart elsewhere would have to wait for it.
+/// Returns a CEL expression that adds a spread constraint for the pods of one group, unless the pod
+/// already has one for the node label `key`.
+///
+/// Returns None if no pod label names the database, because the constraint would then spread all
+/// databases of the namespace as if they were one. The constraint ignores domains whose nodes are
+/// all tainted. Otherwise, after a zone fails, members could not restart in the other zones.
 fn spread(part: &PresetPart, selector: &LabelSelector, key: &Str) -> Option<String> {
     let cluster = part.cluster.as_ref()?;
     let same: Vec<&Str> = std::iter::once(cluster).chain(&part.part).collect();
@@ -177,7 +184,8 @@ fn spread(part: &PresetPart, selector: &LabelSelector, key: &Str) -> Option<Stri
     ))
 }
 
-/// The selector without these labels. The API server adds the values of the pod for them.
+/// Returns the selector as a CEL expression, leaving out the label keys in `without`. These keys go
+/// into `matchLabelKeys`, for which the API server adds the pod's own values.
 fn selector_expression(selector: &LabelSelector, without: &[&Str]) -> String {
     let kept = |key: &Str| !without.contains(&key);
     let labels = selector.match_labels.iter().filter(|(key, _)| kept(key));
@@ -207,7 +215,7 @@ fn selector_expression(selector: &LabelSelector, without: &[&Str]) -> String {
     format!("{{{}}}", fields.join(", "))
 }
 
-/// A text of CEL.
+/// Quotes a text as a CEL string literal.
 fn text(text: &str) -> String {
     format!("'{}'", text.replace('\\', "\\\\").replace('\'', "\\'"))
 }
@@ -295,9 +303,9 @@ verified: {by: source, release: v1}
         ] {
             assert!(expression.contains(part), "{part}: {expression}");
         }
-        // The API server refuses a key in both places.
+        // The API server refuses a key that is in both `matchLabelKeys` and the selector.
         assert!(!expression.contains("key: 'db/shard'"), "{expression}");
-        // No label tells one proxy's cluster from another.
+        // Proxies get no spread constraint, because no label names their database.
         assert_eq!(manifests[6]["spec"]["mutations"].as_array().unwrap().len(), 1);
     }
 
@@ -307,7 +315,7 @@ verified: {by: source, release: v1}
         let mutations = |place: usize| manifests[place]["spec"]["mutations"].as_array().unwrap();
         assert_eq!((mutations(2).len(), mutations(4).len()), (1, 2));
         let expression = mutations(4)[1]["jsonPatch"]["expression"].as_str().unwrap();
-        // Members count, too: Jobs that have finished do not.
+        // The Job's constraint also selects the members, because finished Jobs are not counted.
         let counted = "{key: 'app', operator: 'In', values: ['store', 'store-prepare']}]}";
         assert!(expression.contains(counted), "{expression}");
         let selector = &manifests[4]["spec"]["matchConstraints"]["objectSelector"];

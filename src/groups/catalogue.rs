@@ -1,4 +1,4 @@
-//! All definitions of groups, and which of them a pod falls under.
+//! Holds all group definitions, and finds the ones that apply to a pod.
 
 mod answers;
 mod needs;
@@ -23,38 +23,42 @@ use super::rule::Rule;
 use crate::api::{ClusterPlacementPolicy, PlacementPolicy, Preemption};
 use crate::model::{Labels, Str};
 
-/// The labels that `nameOverride` changes.
+/// The labels whose values change if a Helm chart is installed with `nameOverride`.
 const CHART_NAMES: [&str; 2] = ["app", "app.kubernetes.io/name"];
 
 type Overlaid = FxHashMap<(usize, Option<usize>), Arc<Definition>>;
 
-/// Presets and policies.
+/// All presets and policies, indexed to find the groups of a pod.
 #[derive(Clone, Debug)]
 pub struct Catalogue {
-    /// Those of the presets. As many follow for pods whose owner is of a preset's kind and of an
-    /// API group that the preset does not know: a fork, whose rule is a guess.
+    /// The first half has the definitions of the presets. The second half has a copy of each for
+    /// forks of the operator, whose rule is only a guess. A pod belongs to a fork if its owner has
+    /// the kind that the preset names, but another API group.
     definitions: Vec<Arc<Definition>>,
-    /// The presets that make several kinds of groups, whose names then tell the groups apart.
+    /// The names of the presets that define more than one kind of group. Their group keys include
+    /// the name of the definition, to keep these groups distinct.
     several: Vec<Str>,
-    /// Definitions by a label key that their pods must have.
+    /// An index of the definitions, by a label key that their pods must have.
     by_label: FxHashMap<Str, ByLabelValue>,
-    /// The kinds of objects that own pods of presets, by their names.
+    /// An index of the definitions, by the kind of the object that owns their pods.
     kinds: FxHashMap<Str, Vec<OwnerDefinitions>>,
-    /// The kinds of custom resources that presets read for more than a size.
+    /// The kinds of custom resources that are read for other information than a database's size.
     read: Vec<ResourceKind>,
     unknown: Arc<Definition>,
-    /// The first that fits counts: those of a namespace first, then the older, then by name.
+    /// The valid policies. The first one that matches a pod applies. Namespaced policies come
+    /// before cluster-wide ones, and each kind is sorted by age (oldest first), then by name.
     policies: Vec<Arc<Policy>>,
-    /// Definitions with a policy over them, by their places; the definition's is none for pods
-    /// that no preset knows.
+    /// A cache of definitions with a policy applied. The key is the index of the policy and the
+    /// index of the definition, which is None for pods that no preset knows.
     overlaid: RefCell<Overlaid>,
-    /// The definitions of requirements, by the address of the definition that they are made of.
+    /// A cache of the definitions built for requirements. The key is the address of the base
+    /// definition, and the requirement.
     stated: RefCell<FxHashMap<(usize, Need), Arc<Definition>>>,
-    /// What databases have answered. The daemon asks none.
+    /// The roles that running databases have reported. Empty in the daemon, which never asks them.
     roles: Arc<Roles>,
 }
 
-/// The definitions of a preset, for the pods of objects of one kind.
+/// The definitions of a preset that apply to pods whose owner has a certain kind.
 #[derive(Clone, Debug)]
 struct OwnerDefinitions {
     /// The API group of the kind.
@@ -66,7 +70,8 @@ struct OwnerDefinitions {
 #[derive(Debug, Default)]
 struct MatchedDefinitions {
     places: Vec<usize>,
-    /// The pod's labels with the keys that the preset has for them, where they are others.
+    /// The pod's labels, plus copies of them under the preset's own domain prefix. Only set if the
+    /// pod was matched by its owner instead of its labels.
     labels: Option<Labels>,
 }
 
@@ -93,7 +98,8 @@ impl ByLabelValue {
 }
 
 impl Default for Catalogue {
-    /// No presets and no policies: groups are found by their owners.
+    /// Returns a catalogue without presets and policies, which guesses groups from the pods'
+    /// owners.
     fn default() -> Self {
         Self {
             definitions: Vec::new(),
@@ -121,7 +127,7 @@ impl Catalogue {
                 catalogue.several.push(preset.name.clone());
             }
             for definition in definitions {
-                // A definition that demands no label is refused before.
+                // `Preset::definitions` has already rejected definitions that require no label.
                 if let Some(label) = definition.demanded_label() {
                     let by_value = catalogue.by_label.entry(label.key.clone()).or_default();
                     by_value.insert(&label.values, catalogue.definitions.len());
@@ -140,8 +146,8 @@ impl Catalogue {
         Ok(catalogue)
     }
 
-    /// The same presets with these policies. Those that cannot be used are returned with their name
-    /// and left out.
+    /// Returns a catalogue with the same presets and the given policies. Invalid policies are left
+    /// out of it, and are returned with their name, namespace and error.
     pub fn with_policies<'a>(
         &self,
         policies: impl IntoIterator<Item = &'a PlacementPolicy>,
@@ -188,9 +194,9 @@ impl Catalogue {
         (new, refused)
     }
 
-    /// The groups of a pod. Mostly there is one or none.
+    /// Returns the groups of a pod. Most pods are in one group or in none.
     pub fn memberships(&self, candidate: MemberCandidate<'_>) -> Vec<Membership> {
-        // Jobs that back a database up or set it up carry its labels and do not vote. One that
+        // Backup and setup Jobs have the labels of their database, but are not members. A Job that
         // mounts the claim of a new member is placed as that member: see `View::memberships`.
         if candidate.owner().is_some_and(|owner| &*owner.kind == "Job") {
             return Vec::new();
@@ -203,7 +209,7 @@ impl Catalogue {
         if self.roles.is_empty() { found } else { self.with_answers(candidate, found) }
     }
 
-    /// The groups of a pod by its labels and owners alone.
+    /// Returns the groups of a pod according to its labels and owners, without asking an engine.
     fn packaged(&self, candidate: MemberCandidate<'_>, policy: Option<usize>) -> Vec<Membership> {
         let MatchedDefinitions { places, labels } = self.find(candidate);
         let Some(first) = places.first() else {
@@ -252,13 +258,14 @@ impl Catalogue {
         memberships.collect()
     }
 
-    /// Whether any ClusterPlacementPolicy turns repair off for a pod, also one that another policy
-    /// precedes.
+    /// Whether any ClusterPlacementPolicy that selects the pod turns repair off, even if another
+    /// policy takes precedence for the pod.
     pub(crate) fn cluster_disables_repair(&self, namespace: &Labels, pod: &Labels) -> bool {
         self.of_cluster(namespace, pod).any(|policy| policy.disables_repair())
     }
 
-    /// Whether the administrator allows the preemption of a pod, whatever its namespace says.
+    /// Whether a ClusterPlacementPolicy allows the pod to be preempted. The oldest one that sets
+    /// `preemption` decides, and namespaced policies are ignored.
     pub(crate) fn cluster_allows_preemption(&self, namespace: &Labels, pod: &Labels) -> bool {
         self.of_cluster(namespace, pod).find_map(|it| it.preemption()) == Some(Preemption::Allow)
     }
@@ -285,19 +292,19 @@ impl Catalogue {
         kinds.chain(&self.read).cloned().collect()
     }
 
-    /// The definitions of the presets.
+    /// Returns the definitions of the presets, without their copies for forks.
     pub(super) fn definitions(&self) -> impl Iterator<Item = &Definition> {
         let known = self.definitions.len() / 2;
         self.definitions.iter().take(known).map(|definition| &**definition)
     }
 
-    /// The first definition of the preset that fits these labels best.
+    /// Finds the preset that matches these labels best, and returns its best matching definition.
     pub(super) fn matched(&self, labels: &Labels) -> Option<&Definition> {
         let places = self.best(self.matching(labels), |_| false);
         places.first().map(|place| &*self.definitions[*place])
     }
 
-    /// The definitions that fit these labels.
+    /// Returns the indexes of all definitions whose selectors match these labels.
     fn matching(&self, labels: &Labels) -> Vec<usize> {
         let places =
             labels.iter().filter_map(|(key, value)| Some(self.by_label.get(key)?.get(value)));
@@ -305,9 +312,9 @@ impl Catalogue {
         places.flatten().copied().filter(fits).collect()
     }
 
-    /// The definitions of the preset that fits best: one that knows the pod's labels, and if
-    /// possible its owners. Where none does, the kind of an owner is enough to understand labels
-    /// whose domain has changed.
+    /// Returns the definitions of the preset that fits the pod best: a preset that matches the
+    /// pod's labels and, if possible, its owners. If no preset matches the labels, the kind of an
+    /// owner selects the preset, and label keys are compared without their domain prefix.
     fn find(&self, candidate: MemberCandidate<'_>) -> MatchedDefinitions {
         let places = self.matching(candidate.labels);
         let owned: Vec<(&OwnerDefinitions, bool)> = self.owned(candidate).collect();
@@ -330,8 +337,9 @@ impl Catalogue {
         MatchedDefinitions { places: places.into_iter().map(fork).collect(), labels: None }
     }
 
-    /// The definitions of a chart that is installed under another name. Its image still has the
-    /// name of the chart. If an engine knows the image, the engine has the rules.
+    /// Finds the definitions for a Helm chart that was installed under another name, by the name of
+    /// its image, which still equals the chart's. Finds none if an engine knows the image, because
+    /// that engine then provides the rules.
     fn find_renamed(&self, candidate: MemberCandidate<'_>) -> Vec<usize> {
         let name = candidate.program.trim_end_matches("-all");
         let has_engine = candidate.software.is_some_and(|software| software.engine().is_some());
@@ -371,7 +379,8 @@ impl Catalogue {
         MatchedDefinitions { places: self.best(places.collect(), |_| true), labels: Some(labels) }
     }
 
-    /// What presets have for the kinds of a pod's owners, and whether they know the API group.
+    /// Returns the definitions that presets have for the kinds of the pod's owners. The flag is
+    /// true if the owner's API group matches the preset too.
     fn owned<'a>(
         &'a self,
         candidate: MemberCandidate<'a>,
@@ -382,8 +391,8 @@ impl Catalogue {
         })
     }
 
-    /// Those of one preset: one that knows the owners before others, then the one that says most
-    /// about the labels.
+    /// Keeps only the definitions of the best preset. A preset that knows the pod's owners wins,
+    /// and then the one whose selector has the most requirements.
     fn best(&self, mut places: Vec<usize>, is_owned: impl Fn(&usize) -> bool) -> Vec<usize> {
         let said = |place: &usize| self.definitions[*place].selector.requirements().len();
         places.sort_by_cached_key(|place| (!is_owned(place), Reverse(said(place)), *place));
@@ -445,7 +454,8 @@ fn membership(
     }
 }
 
-/// A role that the operator has written down counts; before that, what can be foreseen.
+/// Whether the pod is a primary. The operator's role label decides. If the pod does not have that
+/// label yet, the definition's `initial_primary` predicts the role.
 fn primary(candidate: MemberCandidate<'_>, definition: &Definition) -> Primary {
     let role = definition.role.as_ref();
     if let Some((role, value)) =
@@ -462,7 +472,8 @@ fn primary(candidate: MemberCandidate<'_>, definition: &Definition) -> Primary {
     if foreseen { Primary::Predicted } else { Primary::No }
 }
 
-/// StatefulSets count their pods from their start, operators that make pods themselves from 1.
+/// Returns the ordinal of the first pod: `ordinals.start` for a StatefulSet, and 1 for operators
+/// that create pods themselves.
 fn first_ordinal(candidate: MemberCandidate<'_>) -> u32 {
     if is_of_stateful_set(candidate) { candidate.first_ordinal } else { 1 }
 }

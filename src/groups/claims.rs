@@ -1,4 +1,4 @@
-//! Which member of a database a claim is for, before the member itself exists.
+//! Finds the member of a database that a PersistentVolumeClaim is for, before that member exists.
 //!
 //! Some operators let another pod mount a new member's claim first: a Job that initialises, joins,
 //! restores or clones the member. That pod decides where the volume is made, so it is placed as the
@@ -12,17 +12,18 @@ use super::definition::Definition;
 use super::membership::Membership;
 use crate::model::{Labels, Operator, Str};
 
-/// The claims of one group's members, as far as the labels of the claims tell groups apart.
+/// Identifies the claims that belong to the members of one group. Groups whose claims have the same
+/// labels share one set.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClaimSet {
     namespace: Str,
     preset: Str,
     part: Str,
-    /// The values of the labels that tell groups apart. Some claims lack them.
+    /// The values of the labels that distinguish groups. None where the claim lacks the label.
     values: Vec<Option<Str>>,
 }
 
-/// A claim, as far as it tells the member that it is for.
+/// The properties of a PersistentVolumeClaim that show which member it is for.
 #[derive(Clone, Copy, Debug)]
 pub struct Claimed<'a> {
     pub namespace: &'a Str,
@@ -32,7 +33,7 @@ pub struct Claimed<'a> {
     pub controller: &'a Str,
 }
 
-/// What a claim says about the member that it is for.
+/// The member that a claim is for, as derived from the claim's name and labels.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClaimedMember {
     pub name: Str,
@@ -41,8 +42,9 @@ pub struct ClaimedMember {
 }
 
 impl Catalogue {
-    /// The group that a claim is for, if a preset knows such claims. Else those claims belong
-    /// together that one object controls and whose names differ in their numbers only.
+    /// Returns the set that a claim belongs to. If a preset knows the claim, the set is its group.
+    /// Otherwise, claims form a set if they have the same controller and their names differ only in
+    /// numbers, such as `db-1` and `db-2`.
     pub fn claim_set(&self, claim: Claimed<'_>) -> Option<ClaimSet> {
         let Some(definition) = self.definition_of_claim(claim.labels) else {
             return (!claim.controller.is_empty()).then(|| ClaimSet {
@@ -91,7 +93,7 @@ impl Catalogue {
         memberships
     }
 
-    /// The kind of group whose members have such claims.
+    /// Returns the definition of the group whose members have claims with these labels.
     fn definition_of_claim(&self, claim: &Labels) -> Option<&Definition> {
         let described = self.definitions().filter_map(|definition| {
             let claims = definition.claims.as_ref().filter(|claims| claims.matches(claim))?;
@@ -103,7 +105,7 @@ impl Catalogue {
 }
 
 impl Definition {
-    /// What a claim says about the member that it is for.
+    /// Derives the name, rack and vote of the member that a claim is for.
     pub fn claimed_member(&self, claim: Claimed<'_>) -> ClaimedMember {
         let value = |key: &Option<Str>| key.as_ref().and_then(|key| claim.labels.get(key)).cloned();
         ClaimedMember {
@@ -113,8 +115,8 @@ impl Definition {
         }
     }
 
-    /// The labels of the member that a claim is for. What the claim does not say is taken from the
-    /// pod that mounts it first.
+    /// Predicts the labels of the member that a claim is for. Labels that the claim lacks are taken
+    /// from the pod that mounts the claim first.
     fn labels_of_member(&self, claim: &Labels, pod: &Labels) -> Labels {
         let own = claim.iter().map(|(key, value)| (key.clone(), value.clone()));
         let mut labels: BTreeMap<Str, Str> = own.collect();
@@ -137,14 +139,15 @@ impl Definition {
     }
 }
 
-/// A claim's name with the same text for every number.
+/// Replaces each number in a claim's name with `#`: `db-1-wal` becomes `db-#-wal`.
 pub(crate) fn without_numbers(claim: &str) -> Str {
     let is_number = |word: &str| word.parse::<u32>().is_ok();
     let words = claim.split('-').map(|word| if is_number(word) { "#" } else { word });
     words.collect::<Vec<_>>().join("-").into()
 }
 
-/// A claim's name up to its last number: a member's claims may be called `db-1` and `db-1-wal`.
+/// Cuts a claim's name after its last number, to get the member's name: both `db-1` and `db-1-wal`
+/// become `db-1`.
 fn without_volume(claim: &Str) -> Str {
     let words: Vec<&str> = claim.split('-').collect();
     match words.iter().rposition(|word| word.parse::<u32>().is_ok()) {

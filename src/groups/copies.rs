@@ -1,11 +1,12 @@
-//! What a preset says about the copies of the data. A majority of votes says nothing about them.
+//! A preset's statement about how many copies the data has. A database can keep a majority of its
+//! voters and still lose the only copy of some data.
 
 use serde::{Deserialize, Serialize};
 
 use super::terms::Fact;
 use crate::model::Str;
 
-/// Why the rule of a part covers the data, or that it may not.
+/// Explains why the rule of a preset's part also protects the data, or warns that it may not.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -13,7 +14,7 @@ pub struct Copies {
     basis: CopiesBasis,
     /// A clause, such as `each index has one replica`.
     text: Str,
-    /// Where the documentation or the source of the database says so.
+    /// The place in the database's documentation or source code that supports `text`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     source: Option<Str>,
 }
@@ -23,14 +24,15 @@ pub struct Copies {
 enum CopiesBasis {
     /// The rule holds with all settings.
     Design,
-    /// It holds with the usual settings, which no pod shows.
+    /// The rule holds with the usual settings, but the pods do not show which settings are used.
     Assumed,
     /// By default, the database has fewer copies than the rule needs.
     Unknown,
 }
 
 impl Copies {
-    /// What a user has to know. None if there is nothing to doubt.
+    /// Returns the assumption or open question to show to users. Returns None if the rule holds
+    /// with all settings.
     pub(super) fn doubt(&self) -> Option<Fact> {
         match self.basis {
             CopiesBasis::Design => None,

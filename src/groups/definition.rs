@@ -1,4 +1,4 @@
-//! What makes a group: which pods belong to it, how it counts, and how it is to be placed.
+//! The definition of a group: which pods belong to it, its quorum rule, and how to place it.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,57 +16,61 @@ use crate::model::{Operator, Requirement, Selector, Str};
 #[derive(Clone, Debug, PartialEq)]
 pub struct Definition {
     pub source: Source,
-    /// The name of the kind, such as `mongod`; the group's part where no label gives one.
+    /// The name of this kind of group, such as `mongod`. It becomes the `part` of the group's key
+    /// unless labels provide one.
     pub part: Str,
     pub selector: Selector,
-    /// The claims of members, where their labels do not match `selector`.
+    /// Selects the claims of the members, if the claims' labels do not match `selector`.
     pub claims: Option<Selector>,
     /// All pods that the preset's custom resource owns belong to the group, whatever their labels.
     pub all_owned: bool,
-    /// The label that names the cluster. Without it the name of the topmost owner does.
+    /// The label whose value names the database. By default, the topmost owner's name is used.
     pub cluster: Option<Str>,
-    /// The labels that tell one group of a cluster from another, such as the shard.
+    /// The labels that distinguish the groups of one database, such as a shard label.
     pub parts: Vec<Str>,
-    /// The label that names the member. Without it the name of the pod does.
+    /// The label whose value names the member. By default, the pod's name is used.
     pub member: Option<Str>,
     /// The label with the rack that the database uses for the member. Members of the same rack can
     /// share a failure domain, members of different racks cannot.
     pub rack: Option<Str>,
     pub role: Option<Role>,
     pub initial_primary: InitialPrimary,
-    /// Which members vote; all where there is none.
+    /// Selects the members that vote. If None, all members vote.
     pub voters: Option<Selector>,
     pub rule: Rule,
-    /// Other rules, each with the path of a switch: it applies where the switch is on in the object
-    /// that declares the size.
+    /// Alternative rules, each with the path of a switch in the custom resource that declares the
+    /// size. A rule replaces `rule` if its switch is on.
     pub switched_rules: Vec<(Str, Rule)>,
-    /// Where the object that declares the size says how many replicas confirm each write.
+    /// The fields of the custom resource that say how many replicas confirm each write.
     pub synchronous: Option<Synchronous>,
-    /// Nobody who knows these pods has said that this is the rule.
+    /// Whether the rule is only a guess, which no verified preset, engine or policy confirms.
     pub rule_is_guess: bool,
     pub(crate) is_rule_of_policy: bool,
-    /// Why this rule, in a sentence.
+    /// A sentence that explains why the group has this rule.
     pub why: Str,
     pub remedy: PresetRemedy,
     /// The number of members that a policy sets.
     pub desired_size: Option<u32>,
     /// The field of a custom resource with the desired number of members.
     pub size_from: Option<SizeField>,
-    /// The levels to spread over, the widest first; all known ones, preferred, where there is none.
+    /// The levels to spread the members over, the widest first. If empty, the members are spread
+    /// over all known levels, as a preference.
     pub levels: Vec<LevelRule>,
-    /// At most so many members in a domain, or racks, where the rule would allow more.
+    /// The most members (or racks, if the database has racks) in one failure domain. It can only
+    /// lower the limit that follows from the rule.
     pub max_members: Option<u32>,
     pub primaries: Primaries,
     /// The preferred maximum number of other hosts with which a host shares groups.
     pub scatter_width: Option<u32>,
-    /// How long a member waits for a better node that is away, before its new volume keeps it
-    /// beside another member for good.
+    /// How long a pending member waits for a safer node that is unavailable. After that, it is
+    /// placed beside another member, and its new volume keeps it there permanently.
     pub patience: Duration,
-    /// Whether a policy has set `patience`. Room that is on its way prolongs only the default.
+    /// Whether a policy has set `patience`. Only the default patience is extended while room for
+    /// the member is on its way.
     pub patience_is_set: bool,
     pub repair: RepairPolicy,
     pub preemption: Preemption,
-    /// What the database keeps copies of the same data apart by.
+    /// Whether the database keeps copies of the same data on different members or different hosts.
     pub copies_apart_by: CopyUnit,
     pub(crate) copies_from: Option<CopiesFrom>,
     pub(crate) terms: Terms,
@@ -78,26 +82,28 @@ pub struct Definition {
 pub(crate) struct Defaults {
     /// The name of the ClusterPlacementPolicy.
     pub name: Str,
-    /// Unlike the levels of other policies, these leave the unnamed levels in effect.
+    /// The default rules for levels. Levels that are not listed stay in effect, whereas the list in
+    /// a policy with a selector replaces all levels.
     pub levels: Vec<LevelRule>,
     pub patience: Option<Duration>,
 }
 
-/// Two copies of the same data never share one of these.
+/// The unit in which a database never stores two copies of the same data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum CopyUnit {
     #[default]
     Member,
-    /// The database knows the host of each member.
+    /// The database knows the host of each member, and puts copies on different hosts.
     Host,
 }
 
-/// The patience of a member if no policy states one.
+/// How long a pending member waits for a safer node, unless a policy sets `patience`.
 pub(crate) const PATIENCE_DEFAULT: Duration = Duration::from_secs(3 * 60);
 
 impl Definition {
-    /// A label that all pods of the group have. Without values, any value will do.
+    /// Returns a requirement of the selector for a label that all pods of the group must have. If
+    /// the requirement lists no values, any value matches.
     pub(super) fn demanded_label(&self) -> Option<&Requirement> {
         let demands = |requirement: &&Requirement| {
             matches!(requirement.operator, Operator::Equals | Operator::In | Operator::Exists)
@@ -105,7 +111,8 @@ impl Definition {
         self.selector.requirements().iter().find(demands)
     }
 
-    /// The rule for so many voters; a guess from their number where nothing is known of the pods.
+    /// Returns the rule for a group with `size` voters. Two pods of an unknown database are assumed
+    /// to be a primary and its replica.
     pub fn rule_for(&self, size: u32) -> Rule {
         if self.is_unknown() && size == 2 { Rule::Promotion } else { self.rule }
     }
@@ -154,8 +161,8 @@ impl Definition {
         }
     }
 
-    /// The definition of pods that look like these and belong to a resource of the same kind, but
-    /// of an API group that nobody knows.
+    /// Returns the definition for a fork of the operator, whose custom resource has the same kind
+    /// but an unknown API group. Its rule is only a guess.
     pub(super) fn of_fork(&self) -> Self {
         let mut fork = self.clone();
         fork.rule_is_guess = true;
@@ -180,18 +187,18 @@ impl Definition {
     }
 }
 
-/// Where a user declares how many voters a group is to have.
+/// The field of a custom resource in which a user declares the number of voters of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SizeField {
     pub resource: ResourceKind,
-    /// The label with which a member names its object: the pool that it is of, say. Without it the
-    /// object has the name of the cluster.
+    /// The pod label whose value is the name of the custom resource, such as a node pool. By
+    /// default, the resource has the name of the database.
     pub name: Option<Str>,
     /// The path of the number, such as `spec.instances`.
     pub field: Str,
-    /// The paths of more voters, where the object has them.
+    /// The paths of optional fields with further voters, which are added to the number.
     pub more: Vec<Str>,
-    /// So many voters there are besides.
+    /// A constant that is added to the number, such as 1 if the field does not count the primary.
     pub plus: u32,
 }
 
@@ -199,21 +206,22 @@ pub struct SizeField {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Synchronous {
-    /// The paths of the number of replicas; the largest number counts.
+    /// The paths of fields with the number of synchronous replicas. The largest number is used.
     pub replicas: Vec<Str>,
-    /// The switch of Patroni's synchronous mode. The number is then 1 by default, and only these
-    /// replicas can be promoted.
+    /// The path of the switch for Patroni's synchronous mode. If it is on, there is one synchronous
+    /// replica by default, and only synchronous replicas can be promoted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mode: Option<Str>,
-    /// The switch with which writes wait for them in that mode.
+    /// The path of the switch for strict mode, in which writes stop without synchronous replicas.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub strict: Option<Str>,
-    /// A setting with which writes go on without them, as PATH=VALUE.
+    /// A setting, as `PATH=VALUE`, with which writes continue without synchronous replicas.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unless: Option<Str>,
 }
 
-/// The fields for the rule `copies`, in a custom resource with the name of the cluster.
+/// The fields that have the numbers for the rule `copies`. They are read from the custom resource
+/// that has the name of the database.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CopiesFrom {
@@ -226,18 +234,18 @@ pub struct CopiesFrom {
     pub apart_by: Option<Str>,
 }
 
-/// A kind of custom resources, as objects and as URLs and roles call it.
+/// A kind of custom resource, with the plural name that API paths and RBAC rules use.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct ResourceKind {
-    /// Empty for that of a fork, which can be any.
+    /// The API group. Empty for a fork of an operator, and then any group matches.
     pub group: Str,
     pub kind: Str,
     pub plural: Str,
 }
 
 impl ResourceKind {
-    /// The kinds that tell which nodes an autoscaler adds, removes and replaces.
+    /// Returns the kinds of objects that show which nodes an autoscaler adds, removes and replaces.
     pub(crate) fn of_autoscalers() -> [Self; 4] {
         let [deployments, pools] = crate::api::node_pool::KINDS;
         let claims = crate::api::autoscaler::NODE_CLAIM;
@@ -250,7 +258,7 @@ impl ResourceKind {
         )
     }
 
-    /// The kinds that can make the API server refuse a new pod.
+    /// Returns the kinds of objects that can make the API server reject a new pod.
     #[cfg(feature = "kubernetes")]
     pub(crate) fn of_admission() -> impl Iterator<Item = Self> {
         use crate::api::{admission, validators};
@@ -263,7 +271,8 @@ impl ResourceKind {
         })
     }
 
-    /// Whether this stands for the status of Cluster Autoscaler. No other ConfigMap is read.
+    /// Whether this kind is ConfigMap. The only ConfigMap that Quorate reads is the status of
+    /// Cluster Autoscaler.
     pub(crate) fn is_status_of_autoscaler(&self) -> bool {
         self.group.is_empty() && self.kind == "ConfigMap"
     }
@@ -281,14 +290,14 @@ impl fmt::Display for ResourceKind {
     }
 }
 
-/// Who says that these pods are a group.
+/// The preset or policy that a group's definition comes from.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Source {
     Preset(Str),
     /// A PlacementPolicy, by its name in the group's namespace.
     Policy(Str),
     ClusterPolicy(Str),
-    /// Nobody: pods of one owner are taken for a group, and the rule is a guess.
+    /// No preset or policy: pods with the same owner are assumed to be a group.
     Owner,
 }
 
@@ -302,7 +311,7 @@ impl Source {
     }
 }
 
-/// The label with a pod's role as its operator last saw it.
+/// The label in which an operator records the current role of a pod.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Role {
@@ -311,14 +320,14 @@ pub struct Role {
     pub primary: Vec<Str>,
 }
 
-/// Who will be the primary, as far as that can be said before the pods run.
+/// Predicts which member will be the primary, before the pods run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum InitialPrimary {
-    /// Nobody knows, or there are no primaries.
+    /// The primary cannot be predicted, or the database has none.
     #[default]
     None,
-    /// The member of the lowest ordinal.
+    /// The member with the lowest ordinal starts as the primary.
     Ordinal0,
-    /// The member with this label.
+    /// The member with this label starts as the primary.
     Label { key: Str, value: Str },
 }

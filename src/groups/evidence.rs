@@ -1,18 +1,18 @@
-//! What a preset rests on.
+//! Records how a preset was verified.
 
 use serde::{Deserialize, Serialize};
 
 use crate::model::Str;
 
-/// What the facts of a preset rest on.
+/// How the statements of a preset were verified, and against which release.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Verification {
     pub by: VerifiedBy,
-    /// The version of the operator or chart; a guess needs none.
+    /// The version of the operator or chart that was checked. Optional if the preset is a guess.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub release: Option<Str>,
-    /// A rendered pod or StatefulSet that has the labels.
+    /// The file with a rendered pod or StatefulSet that has the labels which the preset matches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fixture: Option<Str>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -24,12 +24,12 @@ pub struct Verification {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum VerifiedBy {
-    /// Objects of a running operator.
+    /// Verified against objects that were recorded from a running operator.
     Recorded,
-    /// The CRD has the fields, and the operator's source sets the labels.
+    /// Verified against the operator's CRD for the fields, and its source code for the labels.
     Schema,
-    /// The source alone: of an operator without a schema, of a chart or of a manifest.
+    /// Verified only against source code: an operator without a schema, a chart or a manifest.
     Source,
-    /// Nothing that was released.
+    /// Not verified against any released version.
     Guess,
 }

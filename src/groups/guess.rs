@@ -1,12 +1,12 @@
-//! The groups of pods that no preset knows, from their owners, their program and the labels that
-//! many operators use. No vendor has a name here.
+//! Guesses the groups of pods that no preset knows, from their owners, their image and labels that
+//! many operators use. This module has no rules for specific vendors.
 
 use super::candidate::MemberCandidate;
 use super::siblings::Family;
 use crate::api::OwnerReference;
 use crate::model::{Labels, Str};
 
-/// The last words of label keys that tell groups with data of their own apart.
+/// The last words of label keys that distinguish shards: groups that each have their own data.
 const SHARD: &[&str] = &[
     "shard",
     "shard-name",
@@ -20,19 +20,20 @@ const SHARD: &[&str] = &[
 ];
 /// The last words of label keys that name a database.
 const CLUSTER: &[&str] = &["cluster", "cluster-name"];
-/// What the keys of labels end with that tell programs of one database apart.
+/// The endings of label keys that distinguish the components of one database.
 const COMPONENT: &[&str] = &["component", "component-name", "process-class", "-type", "_type"];
-/// Members that manage the others, by label keys or values.
+/// Words in label keys or values that mark members which manage the others.
 const MANAGING: &[&str] =
     &["master", "manager", "cluster-manager", "cluster_manager", "controller"];
-/// Members that hold data, by label keys or values.
+/// Words in label keys or values that mark members which hold data.
 const STORING: &[&str] = &["data", "broker"];
-/// The name of an installation, in the labels that Kubernetes recommends.
+/// The recommended Kubernetes label for the name of an installation.
 const INSTANCE: &str = "app.kubernetes.io/instance";
-/// What StatefulSets of members without data add to the name of the StatefulSet with the others.
+/// The name suffixes of StatefulSets whose members vote but have no data. For example, `db-arbiter`
+/// belongs to the database `db`.
 const ARBITER: &[&str] = &["-arbiter", "-arb", "-witness"];
 
-/// Where a pod belongs.
+/// The guessed group of a pod, and whether the pod votes in it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Guess {
     pub cluster: Str,
@@ -42,8 +43,8 @@ pub(super) struct Guess {
     pub voter: bool,
 }
 
-/// The groups of a pod; none for one that belongs to no database. Nothing is read but the pod and
-/// what is known of its owners, so that the answer does not depend on which other pods are known.
+/// Guesses the groups of a pod. The list is empty if the pod belongs to no database. Only the pod
+/// and its owners are read, so the result does not depend on which other pods are known.
 pub(super) fn guesses(candidate: MemberCandidate<'_>) -> Vec<Guess> {
     let Some(root) = database(candidate) else {
         return Vec::new();
@@ -75,7 +76,7 @@ pub(super) fn guesses(candidate: MemberCandidate<'_>) -> Vec<Guess> {
     let roles = roles(labels);
     let parts: Vec<Vec<&str>> = match roles.is_empty() {
         false => roles.into_iter().map(|role| vec![role]).collect(),
-        // The members of a shard may differ in their duties: arbiters hold no data.
+        // Do not split a shard by component. Its arbiters hold no data, but vote with the others.
         true if is_sharded => vec![Vec::new()],
         true => vec![components().map(|value| &**value).collect()],
     };
@@ -90,14 +91,15 @@ pub(super) fn guesses(candidate: MemberCandidate<'_>) -> Vec<Guess> {
 }
 
 impl Guess {
-    /// The group of the pods that one object controls, which a policy makes of any pods.
+    /// Returns a group of all pods with the same owner. It is used for pods that a policy selects,
+    /// but that do not look like a database.
     pub fn of_owner(candidate: MemberCandidate<'_>) -> Self {
         let controller = candidate.owner().map(|owner| owner.kind.clone()).unwrap_or_default();
         Self { cluster: database_name(candidate), part: "".into(), controller, voter: true }
     }
 }
 
-/// The name of the database of a pod whose labels do not say it: that of its topmost owner.
+/// Returns the database name for a pod whose labels have none: the name of its topmost owner.
 pub(super) fn database_name(candidate: MemberCandidate<'_>) -> Str {
     match root(candidate).or(candidate.owner()) {
         Some(owner) => owner.name.clone(),
@@ -113,7 +115,7 @@ fn stem(name: &Str) -> Str {
     }
 }
 
-/// The topmost owner of a pod that may be a member of a database.
+/// Returns the pod's topmost owner, or None if the pod cannot be a member of a database.
 fn database<'a>(candidate: MemberCandidate<'a>) -> Option<&'a OwnerReference> {
     let owners = candidate.owners;
     let is_any = |kind: &str| owners.iter().any(|owner| &*owner.kind == kind);
@@ -130,8 +132,8 @@ fn root<'a>(candidate: MemberCandidate<'a>) -> Option<&'a OwnerReference> {
     candidate.owners.iter().rev().find(is_root).copied()
 }
 
-/// The name of the database. Some operators have an object for each member, whose own owner may not
-/// be known; the labels name the database then.
+/// Returns the name of the database, usually that of the topmost owner. Some operators create one
+/// object for each member, whose own owner may be unknown. The labels provide the name then.
 fn cluster(candidate: MemberCandidate<'_>, root: &OwnerReference) -> Str {
     let named = || values(candidate.labels, CLUSTER).next();
     let name = match root.name == *candidate.name {
@@ -152,8 +154,9 @@ fn word(key: &str) -> &str {
     key.rsplit(['/', '.']).next().unwrap_or(key)
 }
 
-/// What a member does, where labels say so: `node-master: "true"`, or `role: cluster_manager`.
-/// Other values of a role change while the database runs.
+/// Returns the fixed roles (`managers`, `data`) in labels such as `node-master: "true"` or
+/// `role: cluster_manager`. Values such as `role: master` are ignored, because failovers change
+/// them.
 fn roles(labels: &Labels) -> Vec<&'static str> {
     let has = |words: &[&str]| {
         labels.iter().any(|(key, value)| match (word(key), &**value) {

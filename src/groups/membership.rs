@@ -1,4 +1,4 @@
-//! A pod's place in a group.
+//! The key that identifies a group, and a pod's membership in a group.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,14 +6,14 @@ use std::sync::Arc;
 use super::definition::Definition;
 use crate::model::Str;
 
-/// What tells one group from all others. Labels count within their namespace only, and among pods
-/// of one kind of controller, so that nobody gets into a database by copying its labels.
+/// Identifies a group. The key includes the namespace and the kind of the controller, so that an
+/// unrelated pod cannot join a database by copying its labels.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct GroupKey {
     pub namespace: Str,
     pub cluster: Str,
     pub part: Str,
-    /// The preset's name; empty for a group that none knows.
+    /// The preset's name; empty if no preset knows the group.
     pub preset: Str,
     /// The kind of the objects that control the members, such as `StatefulSet`; empty for pods that
     /// nothing controls.
@@ -34,12 +34,12 @@ pub struct Membership {
 /// Whether a member is a primary.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Primary {
-    /// The group has none, or nobody can know.
+    /// The member is not a primary, the group has none, or the primary is not known.
     #[default]
     No,
-    /// It is foreseen to be one.
+    /// The member is expected to be a primary, but no role label confirms that.
     Predicted,
-    /// Its operator says that it is one.
+    /// The operator or the database itself reports that the member is a primary.
     Live,
 }
 
@@ -49,7 +49,7 @@ impl GroupKey {
         format!("{}/{}", self.namespace, self.cluster)
     }
 
-    /// A key before those of all groups in a namespace.
+    /// Returns a key that sorts before all groups of a namespace, as the start of a range.
     pub fn first_of(namespace: &Str) -> Self {
         let none = Str::default();
         Self {

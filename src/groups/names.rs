@@ -1,8 +1,8 @@
-//! Names that suggest a database which no preset and no engine knows.
+//! Recognizes names that suggest a database, for databases that no preset and no engine knows.
 
 use super::preset::Preset;
 
-/// Parts of such names, in lower case.
+/// Substrings of the names of database products, in lower case.
 #[rustfmt::skip]
 const PRODUCTS: &[&str] = &[
     "aerospike", "arango", "cassandra", "clickhouse", "cockroach", "couch", "database", "dragonfly",
@@ -11,13 +11,13 @@ const PRODUCTS: &[&str] = &[
     "scylla", "search", "solr", "sql", "typesense", "valkey", "vitess", "weaviate", "yugabyte",
 ];
 
-/// Words that contain one of these by chance, as `NodeFeatureDiscovery` contains `redis`.
+/// Words that contain a product name by chance, as `NodeFeatureDiscovery` contains `redis`.
 const LOOKALIKES: [&str; 2] = ["gatekeeper", "rediscover"];
 
-/// The kinds of servers whose names are also a part of many other names.
+/// Kinds of databases that have to match exactly, because many other names contain these words.
 const KINDS: [&str; 2] = ["EMQX", "Vault"];
 
-/// Kinds with these endings belong to a database or an application, but are none.
+/// Kinds with these endings, such as `KafkaTopic`, are helper objects and not databases.
 #[rustfmt::skip]
 const HELPERS: &[&str] = &[
     "Access", "Autoscaler", "Backup", "Binding", "Bridge", "Catalog", "Config", "Configuration",
@@ -26,7 +26,7 @@ const HELPERS: &[&str] = &[
     "Upgrade", "User",
 ];
 
-/// The endings of the names of programs that only work with a database.
+/// The name endings of tools that accompany a database, such as `redis-exporter`.
 #[rustfmt::skip]
 const TOOLS: &[&str] = &[
     "-ui", "admin", "backup", "commander", "connect", "dashboards", "exporter", "express",
@@ -43,7 +43,7 @@ pub(crate) fn suggests_database(text: &str) -> bool {
     is_named && !TOOLS.iter().any(|tool| text.ends_with(tool))
 }
 
-/// Whether a preset knows the objects of a kind as the owners of members.
+/// Whether a preset lists this API group and kind as an owner of database pods.
 pub(crate) fn is_known_kind(presets: &[Preset], group: &str, kind: &str) -> bool {
     presets.iter().flat_map(Preset::owner_kinds).any(|it| it.group == group && it.kind == kind)
 }

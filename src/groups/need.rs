@@ -6,24 +6,26 @@ use super::rule::Rule;
 use super::terms::{Applies, Fact, Origin, Terms};
 use crate::model::Str;
 
-/// A requirement in which a pod counts. It becomes a group.
+/// A requirement of a database that a pod takes part in. Each requirement becomes a group.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Need {
-    /// The part of the database, such as `brokers`.
+    /// The name of the requirement within its database, such as `brokers`.
     pub name: Str,
-    /// It takes the place of the group that a preset has found for the pod.
+    /// Whether this requirement replaces the group that a preset has found for the pod, instead of
+    /// adding another group.
     pub is_main: bool,
     pub rule: Rule,
     pub is_guess: bool,
     pub why: &'static str,
     pub terms: Terms,
     pub voter: bool,
-    /// The first pod of a StatefulSet starts as the primary. A preset has its own say.
+    /// Whether the first pod of a StatefulSet starts as the primary. Ignored if a preset or a
+    /// policy defines the group.
     pub is_led_by_first: bool,
     /// Each member of this group starts as the primary of a shard.
     pub has_only_primaries: bool,
     pub rack: Option<Str>,
-    /// The name of the database, if that of the pod's workload does not show it.
+    /// The name of the database, if it cannot be derived from the name of the pod's workload.
     pub database: Option<Str>,
 }
 
@@ -44,7 +46,7 @@ impl Need {
         }
     }
 
-    /// One more requirement for the same pod.
+    /// Creates an additional requirement, which applies beside the pod's main one.
     pub fn further(name: &str, rule: Rule, why: &'static str) -> Self {
         Self::main(name, rule, why).into_further()
     }
@@ -55,7 +57,7 @@ impl Need {
         self
     }
 
-    /// For members that are easier to restart than the others of their engine.
+    /// Marks a restart of these members as harmless, whatever the engine's usual restart risk is.
     pub fn restarting_harmlessly(mut self) -> Self {
         self.terms.restart = Some(Restart::Harmless);
         self
@@ -65,7 +67,7 @@ impl Need {
         Self { is_led_by_first: true, ..self }
     }
 
-    /// Adds a fact. A rule that rests on something unknown is a guess.
+    /// Adds a fact that the rule depends on. If the fact is unknown, the rule becomes a guess.
     pub fn with(mut self, fact: Fact) -> Self {
         self.is_guess |= fact.origin == Origin::Unknown;
         self.terms.facts.push(fact);
@@ -76,18 +78,20 @@ impl Need {
         self.with(Fact::assumed(text))
     }
 
-    /// Adds an assumption that is often wrong.
+    /// Adds an assumption that is often wrong, and marks the rule as a guess.
     pub fn guessing(self, text: &str) -> Self {
         Self { is_guess: true, ..self.assuming(text) }
     }
 
-    /// For data that has fewer copies by default than the rule needs. `text` follows "whether".
+    /// Notes that the data may have fewer copies than the rule needs, because the database's
+    /// default is lower. Reports print `text` after the word "whether".
     pub fn doubting_copies(mut self, text: &str) -> Self {
         self.terms.copies = Some(Fact::unknown(text, None));
         self
     }
 
-    /// The definition of its group. `base` says how the pods are packaged and placed.
+    /// Builds the definition of this requirement's group. Labels and placement settings come from
+    /// `base`.
     pub(super) fn over(&self, base: &Definition) -> Definition {
         let mut terms = self.terms.clone();
         if terms.applies == Applies::Always {

@@ -3,7 +3,7 @@
 use super::ordinal;
 use crate::model::PodKey;
 
-/// A pod's name can have any number, so only this many lower ordinals are looked at.
+/// The most predecessors that are returned for a pod, because its name can end with any number.
 const ORDINALS_MAX: usize = 100;
 
 /// The pods that have to be ready before a StatefulSet creates the one with this name, the nearest

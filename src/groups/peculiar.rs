@@ -1,12 +1,13 @@
-//! What Quorate knows about single operators beyond their presets. The fields of a preset are part
-//! of `quorate::plugin`, so there can be no new ones.
+//! Special cases for single operators that their presets cannot express. The fields of a preset are
+//! part of the public API `quorate::plugin`, so no fields can be added for these cases.
 
 use super::definition::ResourceKind;
 use super::rule::Rule;
 use super::terms::Terms;
 use crate::api::operators::listed_kinds;
 
-/// The terms to start with for a part of a preset. A part with another rule is the user's own.
+/// Returns the built-in special terms for a part of a preset. They apply only with the built-in
+/// rule, because another rule means that the user has replaced the preset.
 pub(super) fn terms(preset: &str, rule: Rule) -> Terms {
     match (preset, rule) {
         ("redis-ot", Rule::Copies { factor: 2, needed: 1 }) => {
@@ -19,7 +20,8 @@ pub(super) fn terms(preset: &str, rule: Rule) -> Terms {
     }
 }
 
-/// The kinds of custom resources that change a verdict, although the preset reads no field of them.
+/// Returns the kinds of custom resources that affect the verdicts on a preset's databases, although
+/// the preset file does not refer to them.
 pub(super) fn resources(preset: &str) -> impl Iterator<Item = ResourceKind> {
     listed_kinds(preset).map(|[group, kind, plural]| ResourceKind {
         group: group.into(),

@@ -1,4 +1,4 @@
-//! The role that lets the daemon read how large databases are to be.
+//! Generates the ClusterRole with which the daemon reads the desired sizes of databases.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use super::definition::ResourceKind;
 use crate::api::autoscaler::STATUS_NAME;
 use crate::model::Str;
 
-/// The name of the ClusterRole and of its binding, beside the role `quorate` of `deploy/`.
+/// The name of the ClusterRole and of its binding. It supplements the role `quorate` in `deploy/`.
 const ROLE: &str = "quorate-databases";
 
 /// A ClusterRole to list and watch exactly these kinds, and its binding to the ServiceAccount of

@@ -1,4 +1,4 @@
-//! Policies checked, and laid over what presets say.
+//! Validates placement policies, and applies them on top of the definitions from presets.
 
 mod defaults;
 mod requirements;
@@ -18,13 +18,13 @@ use crate::api::{
 };
 use crate::model::{GoDuration, LabelSelector, Selector, SelectorError, Str};
 
-/// A policy may name this many levels; there are not as many kinds of failure domains.
+/// The most levels that a policy may name. Real clusters have fewer kinds of failure domains.
 pub const LEVELS_MAX: usize = 8;
 
-/// A group may have this many members.
+/// The most members that a group may have.
 pub const MEMBERS_MAX: u32 = 1024;
 
-/// Why a policy cannot be used. It is left out as a whole.
+/// The reason why a policy is invalid. An invalid policy is ignored entirely.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PolicyError {
     #[error("spec.{field}: {source}")]
@@ -39,7 +39,7 @@ pub enum PolicyError {
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Policy {
     pub source: Source,
-    /// The namespace; none for a ClusterPlacementPolicy.
+    /// The policy's namespace; None for a ClusterPlacementPolicy.
     pub namespace: Option<Str>,
     pub selector: Selector,
     pub namespaces: Selector,
@@ -52,7 +52,7 @@ pub(super) struct Policy {
     spec: PlacementPolicySpec,
 }
 
-/// What can be checked.
+/// Validates a PlacementPolicy or a ClusterPlacementPolicy, and converts it to a [`Policy`].
 pub(super) trait CheckPolicy {
     fn check(&self) -> Result<Policy, PolicyError>;
 }
@@ -116,7 +116,7 @@ impl Policy {
         })
     }
 
-    /// Whether the policy is about pods of this namespace.
+    /// Whether the policy applies to pods in the namespace with this name and these labels.
     pub fn covers(&self, namespace: &Str, labels: &crate::model::Labels) -> bool {
         match &self.namespace {
             Some(own) => own == namespace,
@@ -124,7 +124,7 @@ impl Policy {
         }
     }
 
-    /// Whether the policy has a rule for all its pods.
+    /// Whether the policy sets `spec.rule`, the quorum rule for all pods that it selects.
     pub fn has_rule(&self) -> bool {
         self.rule.is_some()
     }
@@ -137,13 +137,14 @@ impl Policy {
         self.spec.repair == Some(RepairPolicy::Disabled)
     }
 
-    /// Whether it says itself which pods count together.
+    /// Whether the policy itself defines the members of a group, with `keys`, `voters` or
+    /// `desiredSize`.
     pub fn describes_members(&self) -> bool {
         let spec = &self.spec;
         spec.keys != PolicyKeys::default() || spec.voters.is_some() || spec.desired_size.is_some()
     }
 
-    /// The definition of pods that no preset knows.
+    /// Returns the definition for pods that this policy selects and that no preset knows.
     pub fn definition(&self, unknown: &Definition) -> Definition {
         self.over(&Definition {
             source: self.source.clone(),
@@ -153,7 +154,7 @@ impl Policy {
         })
     }
 
-    /// A definition with what the policy says instead.
+    /// Returns `base` with each setting that the policy states replaced by the policy's value.
     pub fn over(&self, base: &Definition) -> Definition {
         let spec = &self.spec;
         let or = |own: &Option<Str>, base: &Option<Str>| own.clone().or_else(|| base.clone());
@@ -204,7 +205,7 @@ impl Policy {
     }
 }
 
-/// The rule, where the policy states one.
+/// Validates the policy's rule. Returns None if the policy states no rule.
 fn rule(spec: &PlacementPolicySpec) -> Result<Option<Rule>, PolicyError> {
     let known = match spec.rule.as_deref() {
         None if spec.replication_factor.is_some() || spec.needed.is_some() => {
@@ -213,7 +214,7 @@ fn rule(spec: &PlacementPolicySpec) -> Result<Option<Rule>, PolicyError> {
         None => return Ok(None),
         Some(name) => {
             let read: Result<_, value::Error> = RuleName::deserialize(name.into_deserializer());
-            // Nothing but a preset knows a database that cuts its data into parts.
+            // Policies cannot use the rule for erasure coding. Only presets know such databases.
             let known = read.ok().filter(|known| *known != RuleName::ErasureCoding);
             known.ok_or_else(|| {
                 let expected = "majority, promotion, copies, mastersMajority or untolerant";

@@ -1,4 +1,4 @@
-//! Presets: what is known of one operator's pods, as a data file.
+//! The file format of presets. A preset describes the pods of one operator or chart.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,38 +18,38 @@ use crate::api::meta::is_false;
 use crate::api::{self, Preemption, Primaries};
 use crate::model::{LabelSelector, SelectorError, Str, yaml_problem_in};
 
-/// One operator.
+/// Describes the databases of one operator or chart.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Preset {
     pub name: Str,
-    /// What people call it.
+    /// The name of the operator or chart as it is shown to people.
     pub title: Str,
     pub parts: Vec<PresetPart>,
     pub scheduler: SchedulerField,
-    /// How the operator places the pods by itself.
+    /// A text that describes how the operator places its pods by default, without Quorate.
     pub default_placement: Str,
     #[serde(default)]
     pub custom_resource: Option<DeclaringResource>,
-    /// Other objects that own the pods: those between them and the custom resource, and the custom
-    /// resource under the names that its API group had before.
+    /// Further kinds of objects that own the pods: intermediate owners below the custom resource,
+    /// and the custom resource itself under the former names of its API group.
     #[serde(default)]
     pub owners: Vec<OwnerKind>,
-    /// Objects for which the operator creates other pods beside a database, such as proxies, with
-    /// the field for their number.
+    /// The objects for which the operator creates helper pods, such as proxies, each with the field
+    /// that sets the number of these pods.
     #[serde(default)]
     pub helpers: Vec<PresetRemedy>,
     pub verified: Verification,
 }
 
-/// One kind of group that the operator makes.
+/// One kind of group that the operator creates, such as the brokers of Kafka.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PresetPart {
     pub name: Str,
     #[serde(rename = "match")]
     pub selector: LabelSelector,
-    /// The claims of members, where their labels are not those of the members.
+    /// Selects the claims of the members, if their labels differ from those of the pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub claims: Option<LabelSelector>,
     /// The pods that mount the claim of a new member before the member does, such as the Jobs that
@@ -80,10 +80,10 @@ pub struct PresetPart {
     pub replication_factor: Option<u32>,
     #[serde(default)]
     pub needed: Option<u32>,
-    /// Rules that apply instead where the custom resource says so.
+    /// Alternative rules. Each replaces `rule` if its switch in the custom resource is on.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub rules: Vec<SwitchedRule>,
-    /// Where the custom resource says how many replicas confirm each write.
+    /// The fields of the custom resource that say how many replicas confirm each write.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub synchronous: Option<Synchronous>,
     pub why: Str,
@@ -91,32 +91,33 @@ pub struct PresetPart {
     pub remedy: PresetRemedy,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub size: Option<PartSize>,
-    /// What the database keeps copies of the same data apart by.
+    /// Whether the database keeps copies of the same data on different members or different hosts.
     #[serde(default)]
     pub copies_apart_by: CopyUnit,
-    /// Where a custom resource has the numbers of the rule `copies`.
+    /// The fields of a custom resource that have the numbers for the rule `copies`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub copies_from: Option<CopiesFrom>,
-    /// The engine whose requirements replace the rule.
+    /// The name of a built-in engine, such as `kafka`, whose requirements replace `rule`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub engine: Option<Str>,
-    /// What the restart of a member risks. Without it, the engine says so.
+    /// The risk of restarting a member. By default, the engine's value is used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restart: Option<Restart>,
-    /// What the copies of the data need. With an engine, the engine says so.
+    /// Whether the rule also protects the copies of the data. If `engine` is set, the engine
+    /// decides.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub copies: Option<Copies>,
-    /// Several members work together only through the Keeper, ZooKeeper or etcd that the custom
-    /// resource names.
+    /// Whether a database with several members depends on a coordinator: the Keeper, ZooKeeper or
+    /// etcd that its custom resource names.
     #[serde(default, skip_serializing_if = "is_false")]
     pub coordinated: bool,
 }
 
-/// A rule for databases whose resource has a switch on.
+/// A rule that applies only if a switch in the database's custom resource is on.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct SwitchedRule {
-    /// The path of the switch, in the object with the size.
+    /// The path of the switch, in the custom resource that declares the size.
     pub field: Str,
     pub rule: RuleName,
 }
@@ -126,16 +127,16 @@ pub struct SwitchedRule {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PartSize {
     pub field: Str,
-    /// The paths of more voters, which need not be there: of arbiters, say.
+    /// The paths of optional fields with further voters, such as arbiters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub more: Vec<Str>,
-    /// So many voters there are besides.
+    /// A constant that is added to the number, such as 1 if the field does not count the primary.
     #[serde(default)]
     pub plus: u32,
-    /// The label of the pods that names the object, where its name is not the cluster's.
+    /// The pod label whose value names the custom resource, if that is not the database's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<Str>,
-    /// The kind of the object, where it is not that of the preset.
+    /// The kind of the custom resource, if it is not the preset's `customResource`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<ResourceKind>,
 }
@@ -168,19 +169,20 @@ pub struct SchedulerField {
     /// The operator ignores the field for databases that exist already.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_new: bool,
-    /// The operator has no such field: the pods have to be stamped at admission.
+    /// The operator has no field for `schedulerName`, so an admission policy has to set it.
     pub none: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<Str>,
 }
 
-/// The object in which a user declares the cluster.
+/// The custom resource in which a user declares the database.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct DeclaringResource {
     pub group: Str,
     pub kind: Str,
-    /// How URLs and roles call the kind; needed where a size is read from it.
+    /// The plural name that API paths and RBAC rules use. Required if a size is read from this
+    /// kind.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plural: Option<Str>,
     /// The path of the number of members.
@@ -217,7 +219,7 @@ pub enum PresetError {
 }
 
 impl Preset {
-    /// Reads one file.
+    /// Parses and validates the text of a preset file.
     pub fn parse(name: &str, text: &str) -> Result<Self, PresetError> {
         let syntax = |reason: String| PresetError::Syntax { preset: name.into(), reason };
         let fields =
@@ -244,7 +246,7 @@ impl Preset {
         declared.chain(self.owners.iter().cloned())
     }
 
-    /// The kinds of groups that the preset knows.
+    /// Returns one group definition for each part of the preset.
     pub fn definitions(&self) -> Result<Vec<Definition>, PresetError> {
         let parts = self.parts.iter().enumerate();
         parts.map(|(index, part)| self.definition(index, part)).collect()

@@ -15,14 +15,15 @@ impl Presets {
         Self(own.into())
     }
 
-    /// Those of the user first, so that they win a tie, then the others by their names.
+    /// Returns all presets. The user's come first, so that they win a tie. The built-in ones
+    /// follow, sorted by name, except those that the user has replaced.
     pub(crate) fn all(&self) -> Result<Vec<Preset>, PresetError> {
         let is_kept = |preset: &&Preset| self.own_names().all(|name| *name != preset.name);
         let own = self.0.iter().map(|(preset, _)| preset);
         Ok(own.chain(parsed()?.iter().filter(is_kept)).cloned().collect())
     }
 
-    /// The groups that they know.
+    /// Returns a catalogue of the user's presets and the built-in ones.
     pub(crate) fn catalogue(&self) -> Catalogue {
         if self.0.is_empty() {
             return built_in_catalogue();
@@ -30,7 +31,7 @@ impl Presets {
         self.all().and_then(|all| Catalogue::new(&all)).unwrap_or_default()
     }
 
-    /// The file of a preset, as it is.
+    /// Returns the original text of a preset's file.
     pub(crate) fn file(&self, name: &str) -> Option<&str> {
         let own = self.0.iter().find(|(preset, _)| *preset.name == *name);
         own.map(|(_, text)| text.as_str()).or_else(|| file(name))
@@ -46,12 +47,13 @@ impl Presets {
     }
 }
 
-/// The built-in presets, by their names.
+/// Returns the built-in presets, sorted by name.
 pub fn built_in() -> Result<Vec<Preset>, PresetError> {
     parsed().map(<[Preset]>::to_vec)
 }
 
-/// The same without a copy. The files are parsed once, because that takes milliseconds.
+/// Returns the built-in presets without copying them. The files are parsed only once, because that
+/// takes milliseconds.
 fn parsed() -> Result<&'static [Preset], PresetError> {
     static PRESETS: OnceLock<Vec<Preset>> = OnceLock::new();
     if let Some(presets) = PRESETS.get() {
@@ -63,14 +65,14 @@ fn parsed() -> Result<&'static [Preset], PresetError> {
     Ok(PRESETS.get_or_init(|| presets))
 }
 
-/// The file of a built-in preset, as it is.
+/// Returns the original text of a built-in preset's file.
 pub fn file(name: &str) -> Option<&'static str> {
     FILES.iter().find(|(own, _)| *own == name).map(|(_, text)| *text)
 }
 
-/// The groups that the built-in presets know.
+/// Returns a catalogue of the built-in presets.
 pub fn built_in_catalogue() -> Catalogue {
-    // A test reads every file, so that none is refused here.
+    // A test parses every built-in file, so these errors cannot occur.
     Catalogue::new(parsed().unwrap_or_default()).unwrap_or_default()
 }
 

@@ -1,4 +1,5 @@
-//! What a user changes in the objects of an operator to protect a database, as data of a preset.
+//! The part of a preset from which advice is built: the fields and commands with which a user makes
+//! a database safer.
 
 use std::collections::BTreeMap;
 
@@ -8,54 +9,55 @@ use serde_json::{Value, json};
 use super::evidence::VerifiedBy;
 use crate::model::{Labels, Str};
 
-/// What stands for the label of the nodes in a value.
+/// The placeholder in a preset's value for the node label to spread over.
 const LEVEL: &str = "$level";
-/// What stands for the labels of the members in a value.
+/// The placeholder in a preset's value for the label selector of the members.
 const MEMBERS: &str = "$members";
 
 /// The lists of terms in an anti-affinity.
 pub(crate) const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 pub(crate) const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
 
-/// The names of actions in `replace.commands`, and how older presets have spelled them.
+/// The actions in `replace.commands`. Each array has the name, then its spelling in older presets.
 const RELEASE: [&str; 2] =
     ["evict-and-delete-claims", "kubectl delete --namespace $namespace pod/$pod $claims"];
 const IN_MEMBER: [&str; 2] = ["in-member ", "kubectl exec --namespace $namespace $pod "];
 const IF_LOST: &str = "if-lost ";
 
-/// What a command may name: see `docs/reference/preset-files.md`.
+/// The placeholders that a preset's commands may use: see `docs/reference/preset-files.md`.
 pub const PLACEHOLDERS: [&str; 7] =
     ["$namespace", "$object", "$pod", "$claims", "$member", "$other", "$size"];
 
-/// The fields and commands for one kind of group. All fields are in one object.
+/// The fields and commands with which a user makes one kind of group safer. All the fields belong
+/// to the same object.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct PresetRemedy {
-    /// The object, where it is not the custom resource with the name of the cluster.
+    /// The object to edit, if it is not the custom resource that has the name of the database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<RemedyObject>,
-    /// The field for the name of a scheduler, where the preset has several.
+    /// The field that sets `schedulerName` for this group, if the preset lists several such fields.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scheduler_name: Option<Str>,
-    /// How any scheduler keeps the members apart.
+    /// The field that spreads the members over failure domains, with any scheduler.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spread: Option<Setting>,
     /// The field that becomes the `podAntiAffinity` of the members.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub anti_affinity: Option<Str>,
-    /// The operator's own field that gives each member a host.
+    /// The operator's own setting that puts each member on a different host.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub own_hosts: Option<HostSwitch>,
-    /// Where each declared rack gets nodes of its own.
+    /// The field that assigns each of the database's racks to its own nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub racks: Option<Str>,
-    /// The number of members.
+    /// The field with the number of members.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replicas: Option<Str>,
-    /// When that number changes, the operator adds or removes the members and moves their data.
+    /// Whether the operator adds or removes members and moves their data when `replicas` changes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub resizes: bool,
-    /// The pods of the operator, if only they promote a replica: by their label
+    /// Set if only the operator promotes replicas. Identifies the operator's pods by their label
     /// `app.kubernetes.io/name`, or by the name of their Deployment.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub promoted_by: Vec<Str>,
@@ -63,10 +65,12 @@ pub struct PresetRemedy {
     pub budget: Option<OwnedBudget>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replace: Option<Replacement>,
-    /// Fields whose objects need others beside them, so that a patch of one alone is refused.
+    /// Fields that cannot be set alone, because the API server requires other fields beside them.
+    /// Advice for these suggests `kubectl edit` instead of a patch.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub edit: Vec<Str>,
-    /// What differs for members with one of these labels, `KEY` or `KEY=VALUE`.
+    /// Remedies that replace this one for members with a certain label, given as `KEY` or
+    /// `KEY=VALUE`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub labelled: BTreeMap<Str, PresetRemedy>,
 }
@@ -77,23 +81,24 @@ pub struct PresetRemedy {
 pub struct RemedyObject {
     pub group: Str,
     pub kind: Str,
-    /// The label of the pods that has its name. Without it the cluster has.
+    /// The pod label whose value is the object's name. By default, the database's name is used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<Str>,
 }
 
-/// The value of a field that takes spread constraints as a string.
+/// The placeholder for a field that takes topology spread constraints as one string.
 const CONSTRAINTS_AS_TEXT: &str = "$constraints";
 
-/// A field and what goes into it.
+/// A field of a custom resource or chart, and the value to set it to.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Setting {
     pub field: Str,
-    /// Not needed for fields that have the names and types of a pod's spec.
+    /// The value to set. It can be left out for fields with the same name and type as in a pod
+    /// spec.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<Value>,
-    /// What else to know, to be read after the field.
+    /// A remark that advice prints after the name of the field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<Str>,
 }
@@ -105,18 +110,20 @@ pub struct Setting {
 pub struct HostSwitch {
     pub field: Str,
     pub value: Str,
-    /// The weight of the preferred term that it replaces. Without one, the pods have no affinity.
-    /// Pods with other rules show that the user has overridden the field.
+    /// The weight of the preferred anti-affinity term that pods have while this field is not set.
+    /// None if they have no affinity then. Pods with any other rules show that the user has
+    /// overridden the field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub weight: Option<i32>,
 }
 
-/// Which pods a rule keeps apart.
+/// Selects the pods that an anti-affinity term or a spread constraint keeps apart.
 #[derive(Clone, Debug)]
 pub(crate) struct MemberSelector {
-    /// What the members of one group have.
+    /// The labels that all members of the group have.
     pub labels: Labels,
-    /// Those of the labels that go into `matchLabelKeys`, because other groups share the template.
+    /// The keys of `labels` that go into `matchLabelKeys` instead of the selector, because other
+    /// groups use the same pod template.
     pub own_keys: Vec<Str>,
 }
 
@@ -124,52 +131,54 @@ pub(crate) struct MemberSelector {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct OwnedBudget {
-    /// The operator undoes what a user changes in it.
+    /// Whether the operator reverts a user's changes to the budget.
     #[serde(default)]
     pub written_back: bool,
     /// The operator moves the primary away from a node that is drained.
     #[serde(default)]
     pub moves_primary: bool,
-    /// It does not while another member runs without being ready, unless one is pending.
+    /// Whether the operator delays moving the primary while another member runs but is not ready.
+    /// It does not wait if a member is pending.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub awaits_replicas: bool,
-    /// After the first eviction, the operator lets all members of the same rack go, and no others.
+    /// Whether the operator, after the first eviction, allows evictions only from the same rack.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub releases_rack: bool,
     /// If a pod with these labels runs, the operator restarts the members of a drained node one at
     /// a time, whatever the budget allows.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub bypassed_by: BTreeMap<Str, Str>,
-    /// How a user gets rid of a budget that blocks a drain.
+    /// The setting that removes or relaxes the budget if it blocks a drain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub setting: Option<Setting>,
-    /// The same, where it is no field of the object.
+    /// A text that explains how to remove or relax the budget, if no field of the object does that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub how: Option<Str>,
 }
 
-/// How a member gets a new volume somewhere else.
+/// The procedure that gives a member a new, empty volume on another node.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Replacement {
-    /// What shows that it works.
+    /// How this procedure was verified.
     pub by: VerifiedBy,
-    /// Where the operator's manual or source describes it.
+    /// The place in the operator's manual or source code that describes the procedure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<Str>,
-    /// With which real database it has run without losing a write. Without it, a person has to
-    /// replace a volume that still exists.
+    /// The real database on which the procedure was tested without losing a write. If None, a
+    /// volume that still exists is only replaced by hand.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tested: Option<Str>,
-    /// What it can destroy. With it, a person has to replace even a volume that is lost.
+    /// A warning about what the procedure can destroy. If set, even a lost volume is only replaced
+    /// by hand.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub caution: Option<Str>,
-    /// A further caution for the member with the ordinal 0, which founds the database.
+    /// An additional warning for the member with ordinal 0, which bootstraps the database.
     #[serde(default, rename = "cautionForFirst", skip_serializing_if = "Option::is_none")]
     pub caution_for_first: Option<Str>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<Str>,
-    /// What no command does, or what happens after the commands.
+    /// A text for the steps that have no command, or for what happens after the commands.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub how: Option<Str>,
     /// The operator moves the data to other members before it deletes the volume.
@@ -181,13 +190,14 @@ pub struct Replacement {
     /// The command that waits for the new member, if its pod can have another name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Str>,
-    /// The commands for when the new member is ready.
+    /// The commands to run after the new member is ready.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub afterwards: Vec<Str>,
-    /// What is true when the new member has its data, to be read after `when`.
+    /// A clause that describes when the new member has its data. Advice prints it after "when".
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub copied: Option<Str>,
-    /// Without it, a person has to replace the volume.
+    /// How to verify that a member has all its data. Without this check or `moves_data`, a volume
+    /// that still exists is only replaced by hand.
     #[serde(default, rename = "caughtUp", skip_serializing_if = "Option::is_none")]
     pub caught_up: Option<CaughtUp>,
 }
@@ -197,7 +207,7 @@ pub struct Replacement {
 pub(crate) enum ReplaceAction {
     /// The pod is evicted, and its claims are deleted.
     Release,
-    /// A command line that needs the member to run.
+    /// A command line that runs inside the member's pod, so it is skipped for a pending member.
     InMember(String),
     Run(Str),
 }
@@ -224,10 +234,11 @@ impl Replacement {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct CaughtUp {
-    /// Runs for each member, and fails if data is missing. Without it, a ready pod is the proof.
+    /// A command that is run for each member, and fails if data is missing. If None, a ready pod is
+    /// enough proof.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Str>,
-    /// Why this is a proof.
+    /// Explains why the command, or a ready pod, proves that the copy is complete.
     pub why: Str,
 }
 
@@ -241,12 +252,13 @@ impl PresetRemedy {
         self.labelled.iter().find(|(condition, _)| has(condition)).map_or(self, |(_, own)| own)
     }
 
-    /// Whether one patch can set a field: no list is on the way, and nothing else is needed.
+    /// Whether a single patch can set a field: its path contains no list, and it is not in `edit`.
     pub fn is_patchable(&self, field: &str) -> bool {
         !field.contains("[]") && !self.edit.iter().any(|edit| field.starts_with(&**edit))
     }
 
-    /// All fields of the object, with the values that go into them; none for a number or a name.
+    /// Returns the remedy's fields with the values to set. The value is None for fields whose value
+    /// depends on the database, such as the number of members or the scheduler's name.
     pub fn fields(&self) -> Vec<(&Str, Option<Value>)> {
         let budget = self.budget.as_ref().and_then(|budget| budget.setting.as_ref());
         let settings = self.spread.iter().chain(budget);
@@ -260,7 +272,8 @@ impl PresetRemedy {
         settings.chain(plain).chain(hosts).collect()
     }
 
-    /// What is wrong with it, and what would be right.
+    /// Validates the remedy. Returns the first invalid value, and a text that says what is
+    /// expected.
     pub(super) fn fault(&self) -> Option<(Str, &'static str)> {
         if let Some(fault) = self.labelled.values().find_map(Self::fault) {
             return Some(fault);
@@ -291,7 +304,8 @@ impl PresetRemedy {
 }
 
 impl MemberSelector {
-    /// A term of an anti-affinity, or the same fields of a spread constraint.
+    /// Returns a pod anti-affinity term for the members at one level. A topology spread constraint
+    /// has the same fields.
     pub(crate) fn term(&self, level: &str) -> Value {
         let shared = self.labels.iter().filter(|(key, _)| !self.own_keys.contains(key));
         let labels: BTreeMap<&Str, &Str> = shared.collect();
@@ -304,18 +318,19 @@ impl MemberSelector {
 }
 
 impl Setting {
-    /// A field that has the name and the type of one in a pod's spec.
+    /// Creates a setting without a value, for a field with the same name and type as in a pod spec.
     pub(crate) fn plain(field: impl Into<Str>) -> Self {
         Self { field: field.into(), value: None, note: None }
     }
 
-    /// What goes into the field so that members with these labels are spread over a level. No pod
-    /// waits for it: where no better node is left, schedulers ignore it.
+    /// Returns the field's value that spreads members with these labels over a level. The rule is
+    /// only a preference, so it never keeps a pod pending.
     pub fn value_for(&self, level: &str, members: &Labels) -> Value {
         self.rule(level, &MemberSelector { labels: members.clone(), own_keys: Vec::new() }, false)
     }
 
-    /// The same, but a member rather stays pending than breaks a rule that `is_hard`.
+    /// Like `value_for`, but if `is_hard` is set, the rule is required: a member stays pending
+    /// instead of breaking it.
     pub(crate) fn rule(&self, level: &str, members: &MemberSelector, is_hard: bool) -> Value {
         let mut term = members.term(level);
         let apart = json!({PREFERRED: [{"weight": 100, "podAffinityTerm": term}]});
@@ -341,7 +356,8 @@ impl Setting {
     }
 }
 
-/// A value with the level and the selector of a term in their places.
+/// Replaces the placeholders `$level` and `$members` in a value with the level and the term's
+/// selector.
 fn filled(value: &Value, level: &str, term: &Value) -> Value {
     match value {
         Value::String(text) if text == LEVEL => json!(level),
@@ -369,8 +385,8 @@ fn harden(value: &mut Value) {
             }
             if let Some(mode) = fields.get_mut("whenUnsatisfiable") {
                 *mode = json!("DoNotSchedule");
-                // Otherwise, a cordoned node would count as an empty domain and block its own
-                // drain. A chart that adds the selector itself may not know the field.
+                // Without `Honor`, a cordoned node would count as an empty domain and block its own
+                // drain. Charts that add the selector themselves may not know this field.
                 if fields.contains_key("labelSelector") {
                     fields.insert("nodeTaintsPolicy".to_owned(), json!("Honor"));
                 }
@@ -381,7 +397,8 @@ fn harden(value: &mut Value) {
     }
 }
 
-/// Whether a command has a placeholder that nobody fills. `$(` and `$1` belong to the shell.
+/// Whether a command has a placeholder that is not in [`PLACEHOLDERS`]. Shell syntax such as `$(`
+/// and `$1` is not a placeholder.
 fn has_unknown_placeholder(command: &str) -> bool {
     let found = command.match_indices('$').map(|(place, _)| &command[place..]);
     let named = found.filter(|rest| rest[1..].starts_with(|c: char| c.is_ascii_lowercase()));

@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub enum Restart {
-    /// A quorum has each acknowledged write, and a member is ready only when it works.
+    /// A restart is safe: a quorum has each acknowledged write, and only working members are ready.
     Harmless,
     /// One member is the primary, and a failover can lose writes.
     Primary,
-    /// Somebody may have to unseal the member.
+    /// After a restart, someone may have to unseal the member, as in Vault.
     Sealed,
     /// A member is ready before it has caught up, so the next restart can come too early.
     ReadyEarly,

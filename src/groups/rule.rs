@@ -14,7 +14,7 @@ const SPARES_MAX: u32 = 4;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Rule {
-    /// More than half of all voters have to be there.
+    /// More than half of all voters have to be up.
     Majority,
     /// Any one member that is left can be promoted.
     Promotion,
@@ -23,7 +23,7 @@ pub enum Rule {
     Copies { factor: u32, needed: u32 },
     /// Each object is split into data and parity blocks, which are spread over all members.
     ErasureCoding,
-    /// More than half of all masters have to be there; the other members do not vote.
+    /// More than half of all masters have to be up; the other members do not vote.
     MastersMajority,
     /// The database needs all its members.
     Untolerant,
@@ -89,11 +89,12 @@ impl Rule {
             Self::Majority | Self::MastersMajority => size.saturating_sub(1) / 2,
             Self::Promotion => size.saturating_sub(1),
             Self::Copies { factor, needed } => {
-                // While there are fewer members than copies, each holds everything.
+                // With fewer members than `factor`, each member holds one copy of all data.
                 let copies = factor.min(size);
                 copies.saturating_sub(needed)
             }
-            // MinIO's defaults. More drives in each server can only allow more losses.
+            // This follows MinIO's default parity. Servers with several drives tolerate at least as
+            // many losses.
             Self::ErasureCoding => (size / 3).min(SPARES_MAX),
             Self::Untolerant => 0,
         }

@@ -1,4 +1,4 @@
-//! What shows that several StatefulSets are one database.
+//! Finds evidence that several StatefulSets form one database.
 
 use super::engines::Address;
 use crate::api::node_pool::is_zone_label;
@@ -6,35 +6,38 @@ use crate::api::settings::PEER_LISTS;
 use crate::api::{Container, PodAffinityTerm, PodSpec};
 use crate::model::{Labels, Str};
 
-/// The labels that name an installation, the best first. A key has to end with one of these.
+/// The endings of label keys whose values name an installation, the most reliable first.
 const NAMING: [&str; 5] = ["instance", "release", "cluster", "name", "app"];
 
-/// Something that a StatefulSet shares with the others of its database.
+/// Evidence that links a StatefulSet to the other StatefulSets of its database, such as a shared
+/// list of peers.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Tie {
-    /// StatefulSets of different programs are never one group.
+    /// The image name. StatefulSets that run different programs never form one group.
     program: Str,
-    /// The list of peers, the Service or the selector.
+    /// The value that the StatefulSets share: a list of peers, a Service or an anti-affinity
+    /// selector.
     shared: Str,
     pub family: Family,
 }
 
-/// The group of StatefulSets that have the same tie.
+/// The group that StatefulSets with the same [`Tie`] form together.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Family {
     pub cluster: Str,
     pub part: Str,
-    /// The number of addresses in its list of peers; 0 without one.
+    /// The number of addresses in the shared list of peers; 0 if there is no such list.
     pub peers: u32,
-    /// Only an anti-affinity connects them, which independent servers can have too.
+    /// Whether only an anti-affinity links the StatefulSets. Independent servers can share one too.
     pub is_guess: bool,
 }
 
 impl Tie {
     /// The ties of a StatefulSet, the strongest first.
     ///
-    /// Shards and independent releases share Services and anti-affinities too. So these count only
-    /// for a StatefulSet that is too small or too narrow to survive a zone alone.
+    /// Shards and independent releases can share a Service or an anti-affinity too. So these two
+    /// count only for a StatefulSet that cannot survive the loss of a zone alone, because it has
+    /// too few replicas or is restricted to one zone.
     pub fn all(
         (name, replicas): (&str, i32),
         service: &Str,
@@ -47,7 +50,7 @@ impl Tie {
         let service =
             service.map(|name| (name.clone(), named(Address::parse(name).service_stem())));
         let found = match peers(main, name) {
-            // Whoever is not in the list is no sibling.
+            // A list of peers is complete, so other ties are ignored if there is one.
             Some(peers) => [Some(peers), None],
             None => [service, anti_affinity(labels, spec).filter(|_| is_part(1))],
         };
@@ -61,7 +64,8 @@ fn named(cluster: &str) -> Family {
     Family { cluster: cluster.into(), part: Str::default(), peers: 0, is_guess: false }
 }
 
-/// A list of addresses that includes the StatefulSet itself.
+/// Reads the list of peers from the container's arguments or variables. Returns None unless the
+/// list includes the StatefulSet `set` itself.
 fn peers(main: &Container, set: &str) -> Option<(Str, Family)> {
     let words = main.command.iter().chain(&main.args).filter_map(|word| word.split_once('='));
     let variables = main.env.iter().map(|variable| (&*variable.name, &*variable.value));
@@ -80,7 +84,7 @@ fn peers(main: &Container, set: &str) -> Option<(Str, Family)> {
     Some((shared.join(",").into(), Family { peers, ..named(hosts.first()?.workload()) }))
 }
 
-/// The first anti-affinity term that selects the pods themselves.
+/// Derives a tie from the first anti-affinity term that selects the StatefulSet's own pods.
 fn anti_affinity(labels: &Labels, spec: &PodSpec) -> Option<(Str, Family)> {
     let terms = spec.affinity.as_ref()?.pod_anti_affinity.as_ref()?;
     let preferred = terms.preferred.iter().map(|term| &term.pod_affinity_term);

@@ -1,4 +1,5 @@
-//! The details of a requirement that its rule does not have, and the facts that it rests on.
+//! The details of a requirement beyond its quorum rule, and the facts that the requirement is based
+//! on.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,35 +12,37 @@ use crate::model::Str;
 pub(crate) struct Terms {
     /// The engine that states the requirement.
     pub engine: Option<&'static str>,
-    /// None if neither a preset nor an engine says it.
+    /// The risk of restarting a member. None if neither a preset nor an engine states it.
     pub restart: Option<Restart>,
     pub counting: Counting,
     pub applies: Applies,
     pub outage: Outage,
-    /// The group has only some pods of its StatefulSet, and at least this many.
+    /// Set if the group has only some of the pods of its StatefulSet. The value is its minimum
+    /// size.
     pub subset: Option<u32>,
     /// The node label by which the database keeps copies of the same data apart.
     pub apart_by: Option<Str>,
     /// The databases without which this one does not serve.
     pub backends: Vec<Backend>,
-    /// Charts install the database with one release for each zone.
+    /// Whether one database can span several Helm releases, typically one for each zone.
     pub spans_releases: bool,
-    /// What makes the requirement tolerate more, if more members do not.
+    /// Advice on how to tolerate more failures, for cases where adding members does not help.
     pub advice: Option<&'static str>,
-    /// A command that shows more than the usual one of the engine.
+    /// A command to verify this requirement, which shows more than the engine's usual `check`.
     pub check: Option<&'static [&'static str]>,
     pub facts: Vec<Fact>,
     /// What is assumed or not known about the copies of the data.
     pub copies: Option<Fact>,
-    /// If it has several members and no backend is found, its coordinator is not known.
+    /// Whether the database needs a coordinator, such as ZooKeeper, once it has several members. If
+    /// none is found, reports list it as an unknown dependency.
     pub is_coordinated: bool,
     /// The running database has confirmed the requirement.
     pub is_answered: bool,
     /// For a guessed shard of Redis Cluster, the ordinal of the master of the next shard.
     pub next_master: Option<u32>,
-    /// The pods with the same ordinal in their StatefulSets started as one shard.
+    /// Whether pods with the same ordinal in different StatefulSets were created as one shard.
     pub is_paired_by_ordinal: bool,
-    /// With an image of one of these engines, any replica can be promoted.
+    /// The engines for which the operator can promote any replica, if the pod's image runs one.
     pub promoted_engines: &'static [&'static str],
 }
 
@@ -49,28 +52,32 @@ pub(crate) enum Counting {
     #[default]
     ByRule,
     AtLeast(u32),
-    /// Patroni promotes only a synchronous standby. In strict mode, writes also wait for them.
+    /// Patroni's synchronous mode: only one of `count` synchronous standbys can be promoted. In
+    /// strict mode, writes also stop without these standbys.
     Standbys {
         count: u32,
         is_strict: bool,
     },
-    /// A majority of all voters has to confirm a write, but arbiters cannot. Unless it is forced,
-    /// MongoDB gives this up if the loss of one member would stop writes.
+    /// MongoDB's `w: majority`: a majority of all voters has to confirm a write, but arbiters
+    /// cannot confirm. Unless `is_forced`, MongoDB uses `w: 1` if losing one member would stop
+    /// writes.
     WriteMajority {
         is_forced: bool,
     },
 }
 
-/// When a requirement counts. A pod alone does not show this, but the other groups do.
+/// The condition under which a requirement applies. It depends on the other groups, so it cannot be
+/// decided from one pod.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Applies {
     #[default]
     Always,
-    /// Unless another requirement has the same pods and is at least as strict.
+    /// Applies unless another requirement has the same pods and is at least as strict.
     UnlessImplied,
-    /// The same, and unless the database has sentinels that promote a replica.
+    /// Like `UnlessImplied`, but also does not apply if sentinels can promote a replica.
     WithoutFailover,
-    /// If the namespace has a database. A pooler may also stand before an external one.
+    /// For poolers and proxies: applies only if the namespace has a database, because they can also
+    /// serve an external one.
     BeforeDatabase,
 }
 
@@ -91,13 +98,13 @@ pub enum Outage {
 pub(crate) enum Backend {
     /// An address, or a list of addresses, from a setting. Empty if its value is not known.
     Address(Str),
-    /// A policy names it: `cluster` or `cluster/part`.
+    /// A database that a policy names, as `cluster` or `cluster/part`.
     Named { namespace: Option<Str>, name: Str },
     /// The name of the custom resource of a Keeper, a ZooKeeper or an etcd.
     Resource(Str),
 }
 
-/// Something that a verdict rests on.
+/// A statement about a database that a verdict is based on. It is read, assumed or unknown.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[non_exhaustive]
 pub struct Fact {
@@ -117,7 +124,7 @@ pub enum Origin {
 }
 
 impl Counting {
-    /// The rule for `size` voters beside so many arbiters.
+    /// Adjusts `rule` to these settings, for a group of `size` voters and `arbiters` arbiters.
     pub fn rule(self, rule: Rule, size: u32, arbiters: u32) -> Rule {
         let at_least = |needed: u32| Rule::Copies { factor: size, needed: needed.min(size) };
         match self {
@@ -136,7 +143,8 @@ impl Counting {
 }
 
 impl Terms {
-    /// Of the members of a group, the one that was told most speaks for all.
+    /// Ranks the terms by how much was learned from the pod's settings. If the members of a group
+    /// have different terms, the group uses those with the highest weight.
     pub fn weight(&self) -> (bool, usize) {
         let read = self.facts.iter().filter(|fact| fact.origin != Origin::Assumed);
         (self.counting != Counting::ByRule, read.count())
@@ -144,7 +152,7 @@ impl Terms {
 }
 
 impl Outage {
-    /// Completes "the database …".
+    /// Returns a phrase that describes the outage, to follow the words "the database".
     pub(crate) fn clause(self) -> &'static str {
         match self {
             Self::Stops => "stops",

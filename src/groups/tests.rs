@@ -1,4 +1,4 @@
-//! Tests of presets, policies and who belongs where.
+//! Tests of presets, policies, and the assignment of pods to groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,7 +49,7 @@ fn every_file_of_presets_is_in_the_table_and_can_be_read() {
     assert!(presets.len() >= 30);
 }
 
-/// What `fixtures/expected.yaml` says of one fixture.
+/// The expected group of one fixture, from `fixtures/expected.yaml`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Expected {
@@ -119,7 +119,7 @@ fn rendered_pods_of_operators_belong_where_their_preset_says() {
     assert!(verified.len() >= 6);
 }
 
-/// What `schemas.yaml` has of one kind of custom resource.
+/// The entry of `schemas.yaml` for one kind of custom resource.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Schema {
@@ -128,11 +128,12 @@ struct Schema {
     source: Str,
     version: Str,
     licence: Str,
-    /// The types of its fields.
+    /// The type of each field, by its path.
     fields: BTreeMap<String, String>,
 }
 
-/// The types that go with a value, which may be spread over several fields.
+/// Adds a field to `found`, with the schema types that accept `value`. If the value is an object,
+/// each of its fields is added instead.
 fn typed(field: &str, value: Option<&Value>, found: &mut Vec<(String, &'static [&'static str])>) {
     let types: &[&str] = match (field.rsplit('.').next(), value) {
         (Some("topologySpreadConstraints"), _) => &["[]TopologySpreadConstraint", "[]any"],
@@ -166,7 +167,7 @@ fn every_field_of_a_remedy_exists_in_a_released_version_of_the_operator() {
         for remedy in of_parts.flat_map(|one| std::iter::once(one).chain(one.labelled.values())) {
             let custom = preset.custom_resource.as_ref().map(|own| (&own.group, &own.kind));
             let object = remedy.object.as_ref().map(|own| (&own.group, &own.kind)).or(custom);
-            // Charts and StatefulSets have no definition.
+            // Charts and StatefulSets have no CRD to check the fields against.
             let Some((group, kind)) = object.filter(|(group, _)| &***group != "apps") else {
                 continue;
             };

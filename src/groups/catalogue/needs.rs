@@ -11,11 +11,13 @@ use crate::groups::need::Need;
 use crate::groups::terms::{Applies, Terms};
 use crate::groups::{Definition, GroupKey, Membership, Primary, Rule, ordinal};
 
-/// Settings can make any number of definitions. Groups keep those that they use.
+/// The cache of definitions for requirements is cleared at this size, because pod settings can
+/// produce any number of them. Groups keep their own references to the ones in use.
 const STATED_MAX: usize = 4096;
 
 impl Catalogue {
-    /// Whether pods of one StatefulSet can be in different groups, if its template is in these.
+    /// Whether the pods of one StatefulSet can be in different groups, so that each pod has to be
+    /// looked at. `of_template` has the groups of the StatefulSet's pod template.
     pub(crate) fn tells_pods_apart(&self, of_template: &[Membership]) -> bool {
         of_template.iter().any(|one| {
             let terms = &one.definition.terms;
@@ -24,7 +26,8 @@ impl Catalogue {
             || self.policies.iter().any(|policy| !policy.requirements.is_empty())
     }
 
-    /// `found` are the groups that the labels and owners of the pod show.
+    /// Applies the requirements of the pod's engine and policy to `found`, the groups derived from
+    /// the pod's labels and owners.
     pub(super) fn with_needs(
         &self,
         candidate: MemberCandidate<'_>,
@@ -49,7 +52,8 @@ impl Catalogue {
         let Some(own) = own.filter(|own| !own.requirements.is_empty()) else { return found };
         let Some((first, definition)) = found.first().zip(definition) else { return found };
         let base = Membership { definition, ..first.clone() };
-        // A pod of Elasticsearch can vote and have data. Only its copies are kept apart by host.
+        // An Elasticsearch pod can be in both a voting group and a data group. Only the data group
+        // keeps copies apart by host, so `copies` requirements are based on that group.
         let by_host = found.iter().find(|it| it.definition.copies_apart_by == CopyUnit::Host);
         let of_copies = by_host.filter(|it| it.key != base.key).unwrap_or(&base).clone();
         if !own.has_rule() {
@@ -64,8 +68,9 @@ impl Catalogue {
         found
     }
 
-    /// The groups of a pod whose preset names an engine, or whose Patroni is synchronous. A custom
-    /// resource says that too, but the pods may have none.
+    /// Returns the groups that an engine defines for a pod that a preset knows: for example, if the
+    /// preset names an engine, or if the pod runs Patroni in synchronous mode. A custom resource
+    /// can show that mode too, but not all pods have one.
     fn of_preset(
         &self,
         candidate: MemberCandidate<'_>,
@@ -81,10 +86,12 @@ impl Catalogue {
         Some(groups.collect::<Vec<_>>()).filter(|groups| !groups.is_empty())
     }
 
-    /// Gives a pod the shard of its ordinal, if its preset pairs the pods in that way.
+    /// Puts a pod into the shard that has the number of its ordinal, if its preset says that pods
+    /// with the same ordinal form a shard, such as `leader-1` and `follower-1`.
     fn pair(&self, candidate: MemberCandidate<'_>, membership: &mut Membership) {
         let is_paired = membership.definition.terms.is_paired_by_ordinal;
-        // The template of a StatefulSet has no ordinal, and keeps the rule for any pairs.
+        // A pod template has no ordinal. It keeps the preset's rule, in which any two pods can be a
+        // shard.
         let is_pod = candidate.owner().is_some_and(|owner| owner.name != *candidate.name);
         let Some(ordinal) = ordinal(candidate.name).filter(|_| is_paired && is_pod) else { return };
         let why = "A shard needs its master or one of its replicas.";
@@ -97,7 +104,7 @@ impl Catalogue {
         membership.key.part = format!("shard-{ordinal}").into();
     }
 
-    /// The groups of a pod that no preset knows, if its image shows an engine.
+    /// Returns the groups of a pod that no preset knows, if its image belongs to a known engine.
     fn of_image(
         &self,
         candidate: MemberCandidate<'_>,
@@ -111,7 +118,8 @@ impl Catalogue {
             _ => return None,
         };
 
-        // An operator may add a failover, and has its own way to divide a database.
+        // An operator may add its own failover and divide the database in its own way, so most of
+        // the engine's requirements are dropped for its pods.
         let is_operated = candidate.owners.iter().any(|owner| owner.is_custom());
         let server = server(candidate, "");
         let mut needs = engine.needs_of(&server);
@@ -127,7 +135,8 @@ impl Catalogue {
         let mut base = membership(candidate, definition, &"".into(), false);
         let groups = needs.into_iter().map(|mut need| {
             base.key.cluster = server.database(engine, &need);
-            // What the engine concludes from roles and racks comes first.
+            // Merge with related StatefulSets only if the engine has not already derived the
+            // database's name from roles or racks.
             let is_alone = need.database.is_none() && *base.key.cluster == *server.workload;
             let has_quorum = matches!(need.rule, Rule::Majority | Rule::Copies { .. });
             if let Some(family) = candidate.family.filter(|_| is_alone && has_quorum) {
@@ -142,7 +151,8 @@ impl Catalogue {
         Some(groups.collect())
     }
 
-    /// The group of one requirement, in the database of `base`.
+    /// Returns the pod's membership in the group for one requirement, in the same database as
+    /// `base`.
     fn joining(
         &self,
         candidate: MemberCandidate<'_>,
@@ -159,7 +169,7 @@ impl Catalogue {
             return Membership { definition, rack, primary, ..base.clone() };
         }
 
-        // Labels such as the shard divide each requirement.
+        // Each value of a label such as the shard gets its own group for this requirement.
         let values = base.definition.parts.iter().filter_map(|key| candidate.labels.get(key));
         let part: Vec<&str> = std::iter::once(&need.name).chain(values).map(|w| &**w).collect();
         Membership {
@@ -183,7 +193,8 @@ impl Catalogue {
     }
 }
 
-/// The requirement of a pod whose operator runs many engines, and promotes replicas of this one.
+/// For operators that run many engines, such as KubeBlocks: returns the requirement "one replica is
+/// enough" if the operator promotes replicas of this pod's engine. Otherwise, returns nothing.
 fn promoted(server: &Server<'_>, base: &Definition) -> Vec<Need> {
     let engines = base.terms.promoted_engines;
     let engine = server.software.filter(|_| !engines.is_empty()).and_then(|it| it.engine());

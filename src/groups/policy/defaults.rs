@@ -39,7 +39,7 @@ impl Definition {
         self.defaults = defaults;
     }
 
-    /// The defaults, unless the database's policy names this level.
+    /// Returns the cluster-wide defaults, unless the database's own policy lists the level `key`.
     pub(crate) fn defaults_for(&self, key: &str) -> Option<&Defaults> {
         self.defaults.as_deref().filter(|_| self.levels.iter().all(|rule| &*rule.key != key))
     }

@@ -12,9 +12,9 @@ use crate::groups::rule::{Rule, RuleName};
 use crate::groups::terms::{Applies, Backend, Counting};
 use crate::model::{Selector, Str};
 
-/// Each pod of a policy is compared with all its requirements.
+/// The most requirements in a policy. Each selected pod is compared with all of them.
 const REQUIREMENTS_MAX: usize = 32;
-/// Each verdict on a database includes one on each dependency.
+/// The most dependencies in a policy. To judge a database, each of them has to be judged too.
 const DEPENDENCIES_MAX: usize = 8;
 
 /// A requirement that has been checked.
