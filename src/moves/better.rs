@@ -7,11 +7,12 @@ use crate::placement::{FailureDomains, GroupStanding, LevelDomains};
 use crate::safety::{Crowding, Exposure, groups_of, known_places, piles_up, targets_of};
 use crate::snapshot::{Domain, Member, NodeIndex, NodeSet, Overlay, PodInfo, View};
 
-/// Of a level with so few domains each one is tried, also if they look the same.
+/// If a level has at most this many domains, each is tried as a target, even if they look alike.
 const DOMAINS_TRIED_MAX: usize = 16;
 
-/// The members in domains whose failure would stop a group. Replicas come before primaries, then
-/// those that share a host, and then the last ones, which are the first to go when it shrinks.
+/// Returns the voters in domains whose failure would stop the group, in the order in which to move
+/// them. Replicas come before primaries. Within a rack, members that share a host come first, and
+/// then the last ones by name, which a scale-down would remove first.
 pub(crate) fn crowded_members<'g>(
     group: &'g GroupStanding<'_>,
     domains: &FailureDomains,
@@ -29,8 +30,8 @@ pub(crate) fn crowded_members<'g>(
     members
 }
 
-/// Whether some group of a member is less exposed with it on this node, and none is more. Each
-/// such move lowers the exposure, so moves cannot go round in circles.
+/// Whether moving the pod to node `to` makes one of its groups less exposed to failures, and none
+/// more. Each such move lowers the exposure, so moves cannot go round in circles.
 pub(crate) fn is_better(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -40,7 +41,7 @@ pub(crate) fn is_better(
     !better_places(view, domains, pod, &NodeSet::from_iter([to])).is_empty()
 }
 
-/// Those of the nodes for which [`is_better`] holds.
+/// Returns the subset of `nodes` for which [`is_better`] is true.
 pub(crate) fn better_places(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -62,7 +63,8 @@ pub(crate) fn better_places(
     better
 }
 
-/// The working nodes on which a pending member would not be one too many for a failure domain.
+/// Returns the working nodes on which a pending member would not exceed the limit of members in any
+/// failure domain.
 pub(crate) fn places_for(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -75,8 +77,8 @@ pub(crate) fn places_for(
     places
 }
 
-/// Sorts the nodes to which a member may go into sets that make no difference to its groups. Each
-/// set comes with these groups after the move.
+/// Splits the possible target nodes of a member into sets whose nodes have the same effect on its
+/// groups. Returns each set with the state of these groups after the move.
 pub(super) fn outcomes<'a>(
     view: &View<'a>,
     domains: &FailureDomains,
@@ -129,7 +131,8 @@ fn alike(nodes: NodeSet, domains: &FailureDomains, groups: &[GroupStanding<'_>])
     classes
 }
 
-/// The domains with members, in lists of those that have as many of each group and rack.
+/// Partitions the domains that contain voters. Domains are in the same list if they have the same
+/// number of voters of each group and rack.
 fn equally_filled(level: &LevelDomains, groups: &[GroupStanding<'_>]) -> Vec<Vec<Domain>> {
     let mut contents: BTreeMap<Domain, Vec<_>> = BTreeMap::new();
     for (position, group) in groups.iter().enumerate() {

@@ -1,7 +1,7 @@
-//! The proof that nodes are alive now. A node that has lost power stays ready for most of a minute,
-//! and so do its pods, but its kubelet stops renewing its Lease at once.
+//! Verifies that nodes are alive right now. A node that has lost power stays ready for most of a
+//! minute, and so do its pods, but its kubelet stops renewing its Lease at once.
 //!
-//! Only versions are compared, so no clock has to be right.
+//! Only the resource versions of the Leases are compared, so wrong clocks do not matter.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,10 +10,10 @@ use crate::model::{Instant, Str};
 
 /// The pause between two reads. A kubelet renews its Lease every 10 seconds.
 const READ_PAUSE: Duration = Duration::from_secs(2);
-/// When a read without an answer is sent again.
+/// How long to wait for the answer to a read before it is sent again.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
-/// By the name of the node.
+/// The Leases that have to be renewed, by the name of their node.
 #[derive(Debug, Default)]
 pub(super) struct Leases(BTreeMap<Str, Lease>);
 
@@ -25,7 +25,8 @@ struct Lease {
 }
 
 impl Leases {
-    /// Asks for the proof for these nodes. Returns the ones whose Lease has to be read now.
+    /// Adds nodes that have to renew their Leases. Returns the nodes whose Lease has to be read
+    /// now.
     pub(super) fn require(&mut self, nodes: Vec<Str>, now: Instant) -> Vec<Str> {
         for node in nodes {
             self.0.entry(node).or_default();
@@ -38,7 +39,7 @@ impl Leases {
         due.collect()
     }
 
-    /// `version` is none if the read has failed.
+    /// Records the result of reading a node's Lease. `version` is None if the read has failed.
     pub(super) fn observe(&mut self, node: &str, version: Option<Str>, now: Instant) {
         let Some(lease) = self.0.get_mut(node) else { return };
         lease.next_read = now.plus(READ_PAUSE);

@@ -5,8 +5,9 @@
 //!                                        └─▶ executor: the phases of a stored Move
 //! ```
 //!
-//! `roles` has the moves in which two members exchange their roles. Only commands make those, and
-//! the rebuilds of members that have lost their hosts. `remainder` finishes an interrupted one.
+//! `roles` has the moves in which two members exchange their roles. These moves, and the rebuilds
+//! of members that have lost their hosts, are made only from the command line, never by the daemon.
+//! `remainder` finishes an interrupted rebuild.
 
 mod better;
 mod executor;
@@ -44,27 +45,28 @@ use crate::model::Str;
 use crate::safety::Restriction;
 use crate::snapshot::PodInfo;
 
-/// So much of the member's name is in the name of a move.
+/// The most characters of the pod's name that are used in the name of a Move.
 const NAME_PREFIX_MAX: usize = 50;
 
-/// A member that goes to another node.
+/// A planned move of one member to another node.
 #[derive(Clone, Debug)]
 pub(crate) struct Move {
     pub member: Arc<PodInfo>,
-    /// Empty if the member is pending.
+    /// The member's current node. Empty if the member is pending.
     pub from: Str,
-    /// Empty if it is not known.
+    /// The target node. Empty if it is not known.
     pub to: Str,
     pub new_volumes: bool,
     /// The stateless pods that leave the target first.
     pub displaced: Vec<Arc<PodInfo>>,
-    /// The nodes that take no new pods until the member has its node.
+    /// The nodes that are closed to new pods until the member's new pod has a node.
     pub closed: Vec<Str>,
-    /// A later move counts on the domain of `to`, but the pod can land in another one.
+    /// Whether the pod may land in another failure domain than that of `to`, although a later move
+    /// of the plan relies on that domain.
     pub may_stray: bool,
-    /// What a person has to agree to.
+    /// The risks of the move that a person has to accept.
     pub restrictions: Vec<Restriction>,
-    /// What a member of etcd needs besides a new volume.
+    /// The extra commands that a member of etcd needs to rejoin with a new volume.
     pub rejoin: Option<Rejoin>,
 }
 
@@ -83,13 +85,13 @@ impl Move {
         }
     }
 
-    /// Whether a pending member starts again without its data.
+    /// Whether this move is a rebuild: a pending member starts again with an empty volume.
     pub(crate) fn is_rebuild(&self) -> bool {
         self.new_volumes && self.from.is_empty()
     }
 
-    /// The object that records the move, in the phase with which it starts. `salt` tells it from
-    /// earlier moves of the same pod.
+    /// Returns the Move object that records this move, in its first phase. `salt` makes its name
+    /// differ from earlier moves of the same pod.
     pub(crate) fn object(&self, database: Str, salt: &str) -> api::Move {
         let Self { member, from, to, .. } = self;
         let displaced = self.displaced.iter().map(|pod| DisplacedPod {

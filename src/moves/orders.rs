@@ -8,10 +8,10 @@ use crate::placement::GroupStanding;
 use crate::snapshot::{PodInfo, View};
 use crate::steps::Command;
 
-/// What a person has to add to a command of [`in_pod`].
+/// The note for people who run a command from [`in_pod`] by hand.
 pub(super) const CREDENTIALS: &str = "By hand, you may have to add the port, TLS and credentials";
 
-/// Runs the client of a database in one of its pods.
+/// Returns a `kubectl exec` command that runs a database's client in one of its pods.
 pub(super) fn in_pod(pod: &PodInfo, client: &Client, words: Vec<String>) -> Command {
     Command::kubectl("exec")
         .namespace(&pod.key.namespace)
@@ -22,7 +22,7 @@ pub(super) fn in_pod(pod: &PodInfo, client: &Client, words: Vec<String>) -> Comm
         .through_script(client.script(), client.needs_script)
 }
 
-/// The command that fails if the Patroni in a pod is paused. None for other databases.
+/// Returns a command that fails if Patroni is paused. Returns None if the pod does not run Patroni.
 pub(super) fn is_not_paused(
     view: &View<'_>,
     group: &GroupStanding<'_>,

@@ -11,16 +11,17 @@ pub(super) struct Placeholders<'a> {
     pub member: &'a Member,
     /// The name of the object that describes the database.
     pub object: &'a str,
-    /// A member that stays.
+    /// Another member of the database, which is not being moved.
     pub other: Option<&'a Member>,
     pub size: u32,
-    /// It has the claims that a command may name.
+    /// The permission to delete the member's claims. It provides the names for `$claims`.
     pub grant: &'a Grant,
 }
 
 impl Placeholders<'_> {
-    /// The line is split into words before it is filled, so no value can add a word. None unless
-    /// it is `kubectl …` or `echo TEXT | kubectl …`.
+    /// Turns a preset's command line into a command. The line is split into words before its
+    /// placeholders are filled, so no value can add an argument. Returns None unless the line has
+    /// the form `kubectl …` or `echo TEXT | kubectl …`.
     pub(super) fn command(&self, line: &str) -> Option<Command> {
         let words = shlex::split(line)?;
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -42,7 +43,8 @@ impl Placeholders<'_> {
         Some(command)
     }
 
-    /// Fills a word in one pass, so that a value is never searched for placeholders.
+    /// Replaces the placeholders in a word. It makes one pass, so that inserted values are never
+    /// searched for placeholders.
     fn fill(&self, word: &str) -> String {
         let is_json = word.starts_with('{');
         let mut parts = word.split('$');

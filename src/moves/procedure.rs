@@ -13,25 +13,26 @@ use crate::safety::{Blocker, Grant, Restriction, has_unknown_copies, is_lost};
 use crate::snapshot::{Member, View};
 use crate::steps::{Action, Brief, Command, Step, WAIT_MAX, by_hand};
 
-/// The name of our scheduler, in pods that it places and in the label of its own.
+/// Quorate's name, as used in the `schedulerName` of pods and in the label of Quorate's own pods.
 pub(crate) const OURS: &str = "quorate";
 
-/// Closed nodes keep out the pods of all tenants. So they are opened again if a member takes longer
-/// to leave, or its successor to get a node.
+/// The time limits for a member to leave, and for its new pod to get a node, while nodes are
+/// closed. The nodes are then opened again, because they keep out the pods of all tenants.
 const LEAVING_MAX: &str = "5m";
 const SCHEDULING_MAX: &str = "2m";
-/// The first of these, and the time for the Leases.
+/// The time limit for the whole departure step: `LEAVING_MAX`, plus time to check the node Leases.
 const DEPARTURE_MAX: Duration = Duration::from_secs(6 * 60);
 
-/// When the next member can move.
+/// The condition that has to hold before the next member can move, as advice prints it.
 pub(crate) const READY: &str = "all members are ready again";
 const COPIED: &str = "all members are ready again and the new one has copied its data";
 
-/// What to say instead of commands if a dump lacks the volumes of a member.
+/// The text that is shown instead of commands if a cluster dump lacks the volumes of a member.
 const UNKNOWN_VOLUMES: &str = "the dump does not show whether its volumes can be used there. Add \
                                PersistentVolumeClaims and PersistentVolumes to get the commands";
 
-/// A server without its volume has a new node id, and knows no cluster.
+/// Advice on how a Redis Cluster server rejoins. Without its volume, it has a new node id and does
+/// not know its cluster.
 const REJOIN_REDIS_CLUSTER: &str = "make it a replica with CLUSTER FAILOVER if it is a master, \
     delete its claim and its pod, remove its old id on all other servers with CLUSTER FORGET, and \
     add the new server with CLUSTER MEET and CLUSTER REPLICATE";
@@ -47,12 +48,13 @@ pub(crate) struct Procedure<'a> {
     /// Whether the cluster has a working pod of Quorate.
     pub has_leader: bool,
     pub planned: Move,
-    /// None if the member keeps its volumes.
+    /// The permission to delete the member's claims, or why it is refused. None if the member keeps
+    /// its volumes.
     pub grant: Option<Result<Grant, Blocker>>,
 }
 
 impl Procedure<'_> {
-    /// The whole move, as the safety check replays it. Users get [`Self::advice`].
+    /// Returns all steps of the move, for the safety check to replay. Users get [`Self::advice`].
     pub(crate) fn steps(&self) -> Vec<Step> {
         let closed = &self.planned.closed;
         let closing = (!closed.is_empty()).then(|| closing_steps(closed));
@@ -82,7 +84,8 @@ impl Procedure<'_> {
         steps
     }
 
-    /// The steps, with everything left to a person that commands cannot do safely.
+    /// Returns the steps to show to users. If commands cannot make the move safely, it becomes a
+    /// manual step.
     pub(crate) fn advice(&self) -> Vec<Step> {
         let name = &self.member.pod.key.name;
         if self.has_unknown_volumes() {
@@ -99,7 +102,7 @@ impl Procedure<'_> {
         let is_preparation =
             |step: &&Step| matches!(step.action, Action::Wait { .. } | Action::Patch { .. });
         let mut rest = steps.split_off(steps.iter().take_while(is_preparation).count());
-        // The person may take days, so the hints check again.
+        // A person may act days later, so the suggested commands repeat the safety checks.
         rest.insert(0, self.precondition());
 
         let mut text = format!("{}. {reason}", self.text());
@@ -118,14 +121,16 @@ impl Procedure<'_> {
         steps
     }
 
-    /// The advice if an earlier move has to be finished by a person first.
+    /// Returns the step to show instead of this move if a person has to finish an earlier move
+    /// first.
     pub(crate) fn deferred(&self) -> Step {
         let name = &self.member.pod.key.name;
         Step::manual(format!("run this command again to get the steps that move {name}"))
             .briefly(self.brief(Some("its steps are known only after the moves before it")))
     }
 
-    /// The move and its cost in one line. `condition` is what keeps commands from making it now.
+    /// Summarizes the move and its cost in one line. `condition` is the reason why commands cannot
+    /// make the move now, if any.
     pub(crate) fn brief(&self, condition: Option<&str>) -> Brief {
         let pod = &self.member.pod;
         let from = self.from().unwrap_or("no node");
@@ -141,7 +146,8 @@ impl Procedure<'_> {
         Brief::Move(with_warning(line, room))
     }
 
-    /// What the move does to the data of the member, to be read after its name.
+    /// Describes what the move does to the member's data, as a phrase that follows the member's
+    /// name.
     fn cost(&self) -> String {
         if self.has_unknown_volumes() {
             return format!("but {UNKNOWN_VOLUMES}");
@@ -160,7 +166,8 @@ impl Procedure<'_> {
         cost.to_owned()
     }
 
-    /// Whether the commands end with the member back under its name, so that more can follow.
+    /// Whether commands can make the whole move, and the member keeps its name and lands where
+    /// planned. Only then can the commands of further moves follow.
     pub(crate) fn is_automatic(&self) -> bool {
         !self.has_unknown_volumes()
             && !matches!(self.grant, Some(Err(_)))
@@ -177,19 +184,20 @@ impl Procedure<'_> {
         })
     }
 
-    /// What has to be true before the next move, to be read after `when`.
+    /// Returns the condition that has to hold before the next move, as a clause that follows
+    /// "when".
     pub(crate) fn until(&self) -> String {
         let copied = self.replacement().and_then(|procedure| procedure.copied.as_deref());
         copied.unwrap_or(if self.planned.new_volumes { COPIED } else { READY }).to_owned()
     }
 
-    /// What happens to the member, in a sentence.
+    /// Describes what happens to the member, followed by the risks of the move.
     pub(crate) fn text(&self) -> String {
         let risks = self.risks().map(|risks| format!("Take care: {risks}"));
         with_warning(self.action(), risks.as_deref())
     }
 
-    /// The restrictions that the cost of the move does not show already.
+    /// Describes the risks of the move, except those that [`Self::cost`] already mentions.
     fn risks(&self) -> Option<String> {
         let has_claims = self.member.pod.has_claims();
         let mut risks = self.planned.restrictions.clone();
@@ -286,7 +294,8 @@ impl Procedure<'_> {
         (!reasons.is_empty()).then(|| reasons.join(". "))
     }
 
-    /// Checks again when the commands run, because the cluster may have changed by then.
+    /// Returns the first step, which repeats the safety checks when the commands run. The cluster
+    /// may have changed since the plan was made.
     fn precondition(&self) -> Step {
         let pod = &self.member.pod;
         let groups = self.view.memberships(pod);
@@ -312,7 +321,9 @@ impl Procedure<'_> {
             .with([Command::try_eviction(&pod.key)])
     }
 
-    /// A paused Patroni clones no replica. Just before a rebuild, `--apply --ask` asks it anyway.
+    /// Returns a command that fails if Patroni is paused, because it would not clone a new replica
+    /// then. A rebuild with `--apply --ask` needs no such command, because Patroni is asked just
+    /// before.
     fn pause_check(&self) -> Option<Command> {
         let other = &self.granted().and(self.others().next())?.pod;
         let is_asked = self.view.snapshot().groups().has_answered(&other.key);
@@ -325,7 +336,7 @@ impl Procedure<'_> {
         Step { needs_person, ..step }
     }
 
-    /// The member leaves its node, and its volumes if it has to.
+    /// Returns the step in which the member leaves its node and, if needed, gives up its volumes.
     fn departure(&self) -> Step {
         let pod = &self.member.pod;
         if !self.planned.new_volumes {
@@ -372,7 +383,7 @@ impl Procedure<'_> {
             first.flat_map(|it| it.if_lost()).filter_map(|it| self.command(it, self.member));
         commands.splice(..0, first.filter(|_| self.from().is_none()));
         commands.splice(..0, self.planned.rejoin.iter().flat_map(|rejoin| rejoin.before.clone()));
-        // The operator deletes the claims, at a time of its own.
+        // The operator will delete the claims at an unknown time, so their last checks run first.
         if !commands.is_empty() && !actions.contains(&ReplaceAction::Release) {
             commands.splice(..0, grant.last_guards());
         }
@@ -382,7 +393,8 @@ impl Procedure<'_> {
         commands
     }
 
-    /// The move goes on without a node, so that the closed nodes are opened again.
+    /// Returns the step that waits for the new pod to get a node. A timeout does not stop the move,
+    /// so that the closed nodes are always opened again.
     fn wait_for_node(&self) -> Step {
         let mut step = self.wait("has a node, for two minutes at most", "condition=PodScheduled");
         let commands = step.commands.into_iter().map(|wait| wait.within(SCHEDULING_MAX).optional());
@@ -390,7 +402,8 @@ impl Procedure<'_> {
         step
     }
 
-    /// Waits for the successor. If its name is not known, it waits until all members are ready.
+    /// Returns the step that waits for the new pod to reach a condition. If the pod's name is not
+    /// known, the step waits until all members are ready.
     fn wait(&self, state: &str, condition: &str) -> Step {
         let pod = &self.member.pod;
         let step = Step::wait(format!("wait until the new pod {state}"));
@@ -444,7 +457,7 @@ impl Procedure<'_> {
         self.grant.as_ref()?.as_ref().ok()
     }
 
-    /// The other members that are up.
+    /// Returns the group's other voters that are up.
     fn others(&self) -> impl Iterator<Item = &Member> {
         self.group.voters().into_iter().filter(|other| {
             other.pod.uid != self.member.pod.uid
@@ -466,7 +479,7 @@ impl Procedure<'_> {
         Some(self.planned.to.clone()).filter(|node| !node.is_empty())
     }
 
-    /// What the engine needs before a member starts without its data.
+    /// Returns the engine's instructions for a member that has to rejoin without its data, if any.
     fn rejoining(&self) -> Option<&'static str> {
         if self.view.snapshot().groups().is_redis_cluster(&self.group.key) {
             return Some(REJOIN_REDIS_CLUSTER);
@@ -487,21 +500,22 @@ impl Procedure<'_> {
     }
 }
 
-/// The departure of a member while nodes are closed.
+/// Adds time limits to a member's departure step, for use while nodes are closed.
 fn limited(mut step: Step) -> Step {
     step.commands = step.commands.into_iter().map(|command| command.within(LEAVING_MAX)).collect();
     step.within(DEPARTURE_MAX)
 }
 
-/// The steps that keep new pods off nodes, and allow them again. They use a taint, because the
-/// operators of other databases on these nodes move primaries or replace members after a cordon.
+/// Returns two steps: one closes the nodes to new pods, and one opens them again. They use a taint,
+/// because a cordon would make the operators of other databases on these nodes move primaries or
+/// replace members.
 pub(crate) fn closing_steps(nodes: &[Str]) -> [Step; 2] {
     let [mut close, open] = Step::taint(nodes);
     close.text += ", so that the new pod goes elsewhere (other pods may have to wait meanwhile)";
     [close, open]
 }
 
-/// What to do, and what it destroys.
+/// Appends a warning, if there is one, to a text as a new sentence.
 pub fn with_warning(text: String, warning: Option<&str>) -> String {
     match warning {
         Some(warning) => format!("{text}. {warning}"),

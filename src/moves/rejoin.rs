@@ -1,6 +1,7 @@
-//! How a member of etcd joins again without its data. With its old id, it would have forgotten its
-//! votes, so the others first replace that id. It must also start as part of an existing cluster,
-//! or it writes the old id to its new volume and never runs.
+//! Lets a member of etcd rejoin after it has lost its data. It cannot keep its old id, because it
+//! has forgotten its votes, so it is first removed and added again with a new id. It must also
+//! start with the cluster state `existing`, or it writes the old id to its new volume and never
+//! runs.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -20,17 +21,18 @@ const STATE: &str = "ETCD_INITIAL_CLUSTER_STATE";
 const STATE_FLAG: &str = "--initial-cluster-state";
 const EXISTING: &str = "existing";
 
-/// What a new volume needs besides the deletion of the old claim.
+/// The commands that a member of etcd needs for a new volume, besides the deletion of its claim.
 #[derive(Clone, Debug)]
 pub(crate) struct Rejoin {
-    /// They fail if the StatefulSet has changed since the plan.
+    /// Commands that fail if the StatefulSet has changed since the plan was made.
     pub(super) guards: Vec<Command>,
     pub(super) before: Vec<Command>,
-    /// Takes back the change of the StatefulSet, if there was one.
+    /// The step that reverts the change to the StatefulSet, if one was needed.
     pub(super) afterwards: Option<Step>,
 }
 
-/// A StatefulSet whose new pods would found a cluster, unless it is changed for the rebuild.
+/// A StatefulSet of etcd whose template has to be patched during a rebuild. Otherwise, its new pod
+/// would start a new cluster instead of joining the existing one.
 pub(super) struct JoinTemplate {
     set: PodKey,
     identity: Identity,
@@ -38,7 +40,8 @@ pub(super) struct JoinTemplate {
     old: OldSettings,
 }
 
-/// The value of [`BEFORE_REBUILD`]. With it, a later run finishes what an earlier one has begun.
+/// The StatefulSet's settings before a rebuild, stored in the annotation [`BEFORE_REBUILD`]. They
+/// let a later run finish an interrupted rebuild.
 #[derive(Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct OldSettings {
@@ -47,12 +50,13 @@ struct OldSettings {
     container: Str,
     /// The value of [`STATE`], if the container has this variable.
     state: Option<Str>,
-    /// None if it is `OnDelete`.
+    /// The original update strategy. None if it was `OnDelete`, which needs no restoring.
     update_strategy: Option<Value>,
 }
 
 impl Rejoin {
-    /// `pod` is the pending member, and `other` one that works.
+    /// Plans the commands with which the pending member `pod` rejoins. etcdctl runs in `other`, a
+    /// working member.
     pub(crate) fn of(view: &View<'_>, pod: &PodInfo, other: &PodInfo) -> Result<Self, Blocker> {
         let refusal = |reason| Blocker::NoProcedure { pod: pod.key.clone(), reason };
         let template = JoinTemplate::of(view, pod).map_err(refusal)?;
@@ -77,7 +81,7 @@ impl Rejoin {
         })
     }
 
-    /// What the commands do, to be read after the name of the member.
+    /// Describes what the commands do, as a phrase that follows "add POD to etcd again,".
     pub(super) fn text(&self) -> String {
         let state = self.afterwards.as_ref().map(|_| {
             format!("Its StatefulSet has {STATE}={EXISTING} until it is ready, and restarts it. ")
@@ -88,14 +92,16 @@ impl Rejoin {
 }
 
 impl JoinTemplate {
-    /// The StatefulSet of a pod, if a rebuild of this pod has changed it and has not ended.
+    /// Returns the pod's StatefulSet if it still has the patch from an unfinished rebuild of this
+    /// pod.
     pub(super) fn changed_for(view: &View<'_>, pod: &PodInfo) -> Option<Self> {
         let stored = view.snapshot().rollout_of(pod)?.before_rebuild.as_ref()?;
         let old: OldSettings = serde_json::from_str(stored).ok()?;
         Self::new(view, pod, old).filter(|template| template.old.pod == pod.key.name)
     }
 
-    /// None if its pods join already. Fails with the reason if the variable cannot make them join.
+    /// Returns the StatefulSet to patch, or None if its new pods already join the existing cluster.
+    /// Fails with the reason if setting [`STATE`] cannot safely make them join.
     fn of(view: &View<'_>, pod: &PodInfo) -> Result<Option<Self>, &'static str> {
         let rollout = view.snapshot().rollout_of(pod).ok_or("no StatefulSet owns it")?;
         let mut containers = pod.spec.containers.iter();
@@ -144,7 +150,8 @@ impl JoinTemplate {
         Some(Self { replicas: view.snapshot().groups().replicas(&set)?, set, identity, old })
     }
 
-    /// If only the update strategy is reverted, a healthy member restarts while one is missing.
+    /// Fails if a GitOps tool would revert the patch. If it reverted only the update strategy, a
+    /// healthy member would restart while another one is missing.
     fn keeps_patches(&self) -> Result<(), Blocker> {
         let object = format!("StatefulSet {}", self.set.name);
         self.identity.gitops.map_or(Ok(()), |tool| Err(Blocker::Reverted { tool, object }))
@@ -154,8 +161,9 @@ impl JoinTemplate {
         self.identity.guards(&self.kubectl("wait"), "apps", &self.set.namespace)
     }
 
-    /// A rolling update would restart a working member now, so the same patch holds it back. The
-    /// pending pod is replaced at once, because it could get a new claim before its last eviction.
+    /// Returns the commands that make the new pod join the existing cluster. The patch also sets
+    /// `OnDelete`, because a rolling update would restart a working member. The pending pod is
+    /// replaced at once, because it could get a new claim while it still has the old settings.
     fn join(&self, pod: &PodInfo) -> [Command; 4] {
         let hold = json!({"type": "OnDelete", "rollingUpdate": null});
         let annotations = json!({BEFORE_REBUILD: json!(self.old).to_string()});
@@ -168,16 +176,19 @@ impl JoinTemplate {
         ]
     }
 
-    /// The other members still have this template, so only the new one restarts.
+    /// Returns the step that restores the StatefulSet's old settings. Only the rebuilt member
+    /// restarts, because the others still run with the old template.
     pub(super) fn restore(&self) -> Step {
         let variable = match &self.old.state {
             Some(value) => json!({"name": STATE, "value": value}),
             None => json!({"name": STATE, "$patch": "delete"}),
         };
-        // The next rebuild must not count on a suspension that has ended by then.
+        // Also remove the user's note that GitOps is suspended. It may be untrue by the next
+        // rebuild.
         let annotations = json!({BEFORE_REBUILD: null, GITOPS: null});
         let strategy = self.old.update_strategy.as_ref();
-        // Without a partition, `rollout status` waits only until the controller has seen the patch.
+        // The StatefulSet has no partition, so `rollout status` only waits until the controller has
+        // seen the patch. The other two commands wait for the restart.
         let restarted = [
             self.kubectl("rollout status").flag("--timeout", WAIT_MAX),
             self.wait_for_all("updatedReplicas"),
@@ -212,8 +223,8 @@ impl JoinTemplate {
     }
 }
 
-/// Whether etcd starts as part of an existing cluster. Fails with the reason if it does not, and
-/// the variable would not change that, or if this is not certain.
+/// Whether etcd already starts with the cluster state `existing`. Fails with the reason if that is
+/// uncertain, or if it does not and setting [`STATE`] would not change that.
 fn joins_already(container: &Container) -> Result<bool, &'static str> {
     let file = "ETCD_CONFIG_FILE";
     let mut files = values(container, "--config-file").chain(values(container, file));
@@ -242,7 +253,8 @@ fn variable<'a>(container: &'a Container, name: &str) -> Option<&'a Str> {
     container.env.iter().find(|variable| variable.name == name).map(|variable| &variable.value)
 }
 
-/// The value of each use of a program, flag or variable in the command of a container.
+/// Returns the value of each word `wanted=VALUE` in a container's command and arguments. A plain
+/// word `wanted` yields an empty value.
 fn values<'a>(container: &'a Container, wanted: &'a str) -> impl Iterator<Item = &'a str> {
     let words = container.command.iter().chain(&container.args);
     let pairs = words.map(|word| word.split_once('=').unwrap_or((word, "")));

@@ -1,5 +1,5 @@
-//! What is left of a move that was interrupted after it had deleted a claim. The cluster itself
-//! shows this, so the next plan goes on. These steps delete nothing.
+//! Finds the remaining steps of a move that was interrupted after it had deleted a claim. The state
+//! of the cluster shows such a move, so the next plan can finish it. These steps delete no data.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ pub(crate) struct Remainder {
 
 impl Remainder {
     pub(crate) fn of(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Self> {
-        // A member that still has its lost volume gets a whole rebuild again.
+        // Skip members that still have their lost volume. Their rebuild starts from the beginning.
         let mut members = group.pods.pods().filter(|pod| !pod.terminating && !is_lost(view, pod));
         members.find_map(|pod| {
             let mut steps = Vec::new();
@@ -45,7 +45,8 @@ impl Remainder {
     }
 }
 
-/// Whether a pending pod lacks a claim whose last volume is retained.
+/// Whether a pod is pending because one of its claims was deleted, while that claim's volume was
+/// retained.
 fn awaits_new_claim(view: &View<'_>, pod: &PodInfo) -> bool {
     let volumes = view.volumes().shown();
     let was_deleted = |key: PodKey| {
@@ -60,11 +61,12 @@ fn awaits_new_claim(view: &View<'_>, pod: &PodInfo) -> bool {
         && view.snapshot().own_claims(pod).into_iter().map(in_namespace).any(was_deleted)
 }
 
-/// A controller creates the claim together with the next pod.
+/// Returns the steps that evict a pending pod, so that its controller creates a new pod and the
+/// missing claim.
 fn new_pod(pod: &PodInfo) -> Vec<Step> {
     let mut evict = Step::evict(&pod.key, pod.stored_uid(), None, None);
     evict.text += ", so that its controller creates the claim again";
-    // An operator may give the new pod another name.
+    // Only wait for pods of StatefulSets, because an operator may give the new pod another name.
     let wait = pod.is_of("StatefulSet").then(|| {
         let action = Action::Wait { ready: vec![pod.uid.clone()] };
         Step::new(action, "wait until the new pod is ready")

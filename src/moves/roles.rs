@@ -13,12 +13,14 @@ use crate::safety::Restriction;
 use crate::snapshot::{PodInfo, View};
 use crate::steps::{Action, Brief, Command, Step};
 
-/// A client gives up sooner by itself, unless its node is gone.
+/// The time limit for the switchover command. The client times out sooner by itself, unless its
+/// node is gone.
 const ORDER_MAX: Duration = Duration::from_secs(60);
-/// A switchover takes seconds, and the old primary of PostgreSQL then restarts.
+/// How long to wait for a switchover to finish. It takes seconds, but the old primary of PostgreSQL
+/// then has to restart.
 const SWITCHOVER_MAX: Duration = Duration::from_secs(5 * 60);
 
-/// A member of a database that has answered.
+/// A member with its node, and the role that its database has reported for it.
 #[derive(Clone, Debug)]
 pub(crate) struct Seated {
     pub pod: Arc<PodInfo>,
@@ -26,9 +28,11 @@ pub(crate) struct Seated {
     pub seat: Seat,
 }
 
-/// If `other` is a primary, this is a switchover to `replica`. Otherwise, it is a swap: two
-/// replicas of a Redis Cluster exchange their masters. Only a person makes a swap: until a replica
-/// has copied its new shard, it can take over with the data of its old one, and so erase the shard.
+/// An exchange of roles between two members. If `other` is a primary, this is a switchover to
+/// `replica`. Otherwise, it is a swap: two replicas of a Redis Cluster exchange their masters.
+///
+/// Swaps are left to a person. Until a replica has copied its new shard, it could be promoted with
+/// the data of its old shard, which would erase the new one.
 #[derive(Clone, Debug)]
 pub(crate) struct RoleChange {
     pub group: GroupKey,
@@ -47,19 +51,19 @@ impl RoleChange {
         self.other.seat.is_primary
     }
 
-    /// The name in JSON and in a Move.
+    /// Returns the name of this kind of change, as used in JSON output and in a Move object.
     pub(crate) fn kind(&self) -> &'static str {
         if self.is_switchover() { SWITCHOVER } else { "swap" }
     }
 
-    /// They fail unless both members are still the same pods, and are ready.
+    /// Returns commands that fail unless both members are still the same pods, and are ready.
     fn checks(&self) -> Vec<Command> {
         let both = [&self.replica, &self.other];
         let ready = Command::are_ready(&self.group.namespace, both.map(Seated::name));
         both.iter().flat_map(|member| member.pod.guards()).chain(ready).collect()
     }
 
-    /// Whether each of the two has the role of the other, and the replicas have caught up.
+    /// Whether the two members have exchanged their roles, and the replicas have caught up.
     pub(crate) fn is_done(&self, view: &View<'_>) -> bool {
         let has_role_of = |one: &Seated, other: &Seated| {
             let now = view.snapshot().groups().seat(&one.pod.key);
@@ -82,7 +86,7 @@ impl RoleChange {
         }
     }
 
-    /// What is true at the end, to be read after `when`.
+    /// Describes the state after the change, as a clause that follows "when" or "until".
     pub(crate) fn until(&self) -> String {
         let [replica, other] = [&self.replica, &self.other].map(Seated::name);
         match self.is_switchover() {
@@ -91,7 +95,7 @@ impl RoleChange {
         }
     }
 
-    /// The orders, and the wait for their result.
+    /// Returns the steps that order the change of roles, and wait for its result.
     pub(crate) fn steps(&self) -> Vec<Step> {
         let Self { group, replica, other } = self;
         let (text, order) = match replica.seat.control {
@@ -110,8 +114,8 @@ impl RoleChange {
         vec![order.within(ORDER_MAX).briefly(self.brief()), wait.briefly(Brief::Omitted)]
     }
 
-    /// The two orders follow each other at once. Otherwise, Redis would itself give the master
-    /// without a replica another one.
+    /// Returns the manual steps of a swap. Both `CLUSTER REPLICATE` commands run back to back.
+    /// Otherwise, Redis would itself assign a replica to the master that is left without one.
     fn swap(&self, client: &Client) -> Vec<Step> {
         let both = [&self.replica, &self.other];
         // Without `-e`, the client succeeds even if the server refuses.
@@ -158,8 +162,8 @@ impl RoleChange {
         })
     }
 
-    /// The record of the change. To a release that knows no kinds, it is a move that makes room for
-    /// a member without a node to leave, which that release can only cancel.
+    /// Returns the Move object that records the change. An older release, which ignores `kind`,
+    /// reads it as a move that makes room for a pending member, and can only cancel it.
     #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub(crate) fn object(&self, salt: &str) -> api::Move {
         let Seated { pod, node, .. } = &self.replica;

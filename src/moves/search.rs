@@ -1,7 +1,8 @@
-//! Searches for the fewest moves after which no domain is crowded that need not be.
+//! Searches for the fewest moves that leave no failure domain with too many members of a database,
+//! as far as that can be avoided.
 //!
-//! It tries all ways to do it with as few moves as the crowded domains need at least, then with one
-//! more, and so on. Hosts that make no difference to the databases count as one.
+//! The search first tries all plans with the lowest number of moves that could be enough, then all
+//! with one move more, and so on. Hosts that are equivalent for the databases are tried only once.
 
 use std::collections::BTreeSet;
 use std::iter::repeat;
@@ -16,25 +17,26 @@ use crate::placement::{FailureDomains, GroupStanding};
 use crate::safety::{Crowding, Exposure, Restriction, groups_of};
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
-/// If something is in the way of the shortest plan, one that is longer by so many moves may do.
+/// How many moves a plan may have beyond the theoretical minimum, if no shorter plan is possible.
 const DETOUR_MAX: u32 = 2;
 
-/// The search looks for the nodes of a member so often in a cluster with one node. In a larger one
-/// each look takes longer, so that there are fewer.
+/// Limits how often the search looks for target nodes for a member. The limit is divided by the
+/// number of nodes, because each try takes longer in a larger cluster.
 const TRIES_MAX: usize = 20_000;
 const TRIES_MIN: usize = 20;
 
-/// With more members, the search takes the first move that helps, again and again.
+/// The most members of a group for which the full search is used. For larger groups, the search
+/// repeatedly takes the first move that helps.
 const SEARCHED_MEMBERS_MAX: u32 = 32;
 
-/// In such a database, the search ends if the scheduler sends so many members to nodes that do not
-/// help. It would do the same with the others.
+/// In a large database, the search gives up after this many members that the scheduler cannot be
+/// steered to a better node. The same would happen to the remaining members.
 const UNSTEERED_MAX: usize = 32;
 
-/// What the search has to know about members.
+/// The information about members that the caller provides to the search.
 pub(crate) trait Members {
-    /// The pending pod that a controller creates in place of a member, and the cluster that it
-    /// finds. `view` is the cluster without the member.
+    /// Returns the pending pod that a controller would create to replace a member, and the cluster
+    /// as it would be then. `view` is the cluster without the member.
     fn successor<'v>(
         &self,
         view: View<'v>,
@@ -42,28 +44,30 @@ pub(crate) trait Members {
         new_volumes: bool,
     ) -> Option<(PodInfo, View<'v>)>;
 
-    /// What a person would have to agree to. None if the member must not move.
+    /// Returns the risks that a person would have to accept to move the member. Returns None if the
+    /// member must not move.
     fn restrictions(&self, pod: &PodInfo, new_volumes: bool) -> Option<Vec<Restriction>>;
 }
 
-/// What is left to do for some groups. Less is better.
+/// Measures how badly some groups are placed. A smaller value is better.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Outlook {
     pub exposure: Exposure,
-    /// No plan has fewer moves. 0 if no move can help any more.
+    /// A lower bound for the number of moves that are still needed. 0 if no move can help any more.
     pub moves_min: u32,
 }
 
-/// The search for groups that share members, which therefore move together.
+/// The search for moves for a set of groups. Groups that share members are searched together.
 pub(crate) struct Search<'a> {
     start: &'a View<'a>,
     domains: &'a FailureDomains,
     groups: &'a [GroupKey],
     schedulers: Schedulers<'a>,
     members: &'a dyn Members,
-    /// The members that have moved so far. Nobody wants to move one twice.
+    /// The members that the plan has moved so far. No member is moved twice.
     moved: Overlay,
-    /// Whether one of these was a primary, after which no replica moves any more.
+    /// Whether the plan has moved a primary. Primaries move last, so no replica may move after
+    /// that.
     is_primary_moved: bool,
     tries_left: usize,
 }
@@ -81,24 +85,25 @@ struct Candidate {
 struct Choice {
     member: Candidate,
     nodes: NodeSet,
-    /// The first of the nodes, which stands for all.
+    /// The first of `nodes`, which represents all of them in the search.
     first: NodeIndex,
     new_volumes: bool,
     outlook: Outlook,
-    /// The member is in a crowded domain there too.
+    /// Whether the member would still be in a crowded domain after the move.
     is_crowded: bool,
 }
 
 /// What the search in a large database has tried so far.
 #[derive(Default)]
 struct Tried {
-    /// The uids of the members, and whether with new volumes.
+    /// The moves that were tried: the member's uid, and whether new volumes were allowed.
     members: BTreeSet<(Str, bool)>,
     unsteered: usize,
 }
 
 impl Choice {
-    /// A place that is only less crowded is not worth a volume.
+    /// Whether the move improves on `before`. A move that needs a new volume counts only if it
+    /// takes the member out of all crowded domains.
     fn helps(&self, before: Outlook) -> bool {
         self.outlook < before && !(self.new_volumes && self.is_crowded)
     }
@@ -135,7 +140,8 @@ impl<'a> Search<'a> {
         Self { start, domains, groups, schedulers, members, moved, is_primary_moved, tries_left: 0 }
     }
 
-    /// The moves in their order, up to the last one after which fewer failures stop a database.
+    /// Returns the moves in order. The list ends with the last move that reduces the number of
+    /// failures that would stop a database.
     pub(crate) fn moves(mut self) -> Vec<Move> {
         let mut moves = Vec::new();
         let mut groups = self.standings(self.start);
@@ -165,7 +171,8 @@ impl<'a> Search<'a> {
         moves
     }
 
-    /// The best move of the first member that has one which helps, if possible with its volumes.
+    /// Finds the first crowded member that has a helpful move, and returns its best move. All
+    /// members are tried with their current volumes before any gets new ones.
     fn first_helpful(
         &self,
         groups: &[GroupStanding<'_>],
@@ -192,8 +199,8 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// The fewest moves after which no domain is crowded, the last one first. If there are none,
-    /// the search takes the best next move again and again.
+    /// Returns the fewest moves after which no domain is crowded, in reverse order. If no such plan
+    /// is found, it repeatedly takes the best single move instead.
     fn plan(&mut self) -> Vec<Choice> {
         self.tries_left = (TRIES_MAX / self.start.nodes().present().len().max(1)).max(TRIES_MIN);
         let moves_min = self.outlook().moves_min;
@@ -207,7 +214,7 @@ impl<'a> Search<'a> {
         self.downhill()
     }
 
-    /// At most so many moves that leave no domain crowded, if there are any.
+    /// Returns a plan of at most `moves` moves that leaves no domain crowded, if one is found.
     fn within(&mut self, moves: u32, new_volumes: bool) -> Option<Vec<Choice>> {
         match self.outlook().moves_min {
             0 => return Some(Vec::new()),
@@ -242,8 +249,8 @@ impl<'a> Search<'a> {
         plan
     }
 
-    /// Lets the scheduler select among the nodes that are as good as the planned one, unless this
-    /// makes the `rest` of the plan longer.
+    /// Turns a planned step into a move. The scheduler may choose any node that is as good as the
+    /// planned one, unless that changes the number of moves in `rest`, the remainder of the plan.
     fn settle(&mut self, step: &Choice, rest: &mut Vec<Choice>) -> Option<(Move, NodeIndex)> {
         let choices = self.choices(&step.member, step.new_volumes);
         let planned = choices.iter().find(|choice| choice.nodes.contains(step.first))?;
@@ -264,8 +271,9 @@ impl<'a> Search<'a> {
         self.route(step, &NodeSet::from_iter([step.first]), false)
     }
 
-    /// The move to the one of the wanted nodes that the scheduler selects. Later moves count on
-    /// this node, so the member is kept from the others, or at least from other domains.
+    /// Returns the move to the node that the scheduler would select among `wanted`. Unless this is
+    /// the last move, later moves rely on that node. So other nodes are closed to keep the member
+    /// on it, or at least in its failure domain.
     fn route(&self, step: &Choice, wanted: &NodeSet, is_last: bool) -> Option<(Move, NodeIndex)> {
         let Choice { member: Candidate { pod, node: from, .. }, new_volumes, .. } = step;
         let (successor, view) = self.successor(pod, *new_volumes)?;
@@ -289,7 +297,8 @@ impl<'a> Search<'a> {
         Some((found.steered_to(&destination, &view), destination.node))
     }
 
-    /// Those of the nodes that share with `node` the widest domain that each group can lose.
+    /// Returns the subset of `nodes` in the same failure domain as `node`. For each group, this
+    /// uses the widest level at which the group can survive the loss of a domain.
     fn in_same_domain(&self, node: NodeIndex, nodes: &NodeSet) -> NodeSet {
         let mut nodes = nodes.clone();
         for group in self.standings(self.start) {
@@ -302,8 +311,8 @@ impl<'a> Search<'a> {
         nodes
     }
 
-    /// The crowded members that can move, those with the fewest restrictions first. Of equal
-    /// members on one host, one is enough.
+    /// Returns the crowded members that can move: replicas first, then by fewest restrictions. Of
+    /// several equivalent members on one host, only one is returned.
     fn candidates(&self) -> Vec<Candidate> {
         let view = self.view();
         let mut found = Vec::new();
@@ -323,7 +332,8 @@ impl<'a> Search<'a> {
         found.into_iter().map(|(_, candidate)| candidate).collect()
     }
 
-    /// The crowded members that have not moved. After a primary, no replica moves.
+    /// Returns the members in crowded domains that have not moved yet. Once a primary has moved,
+    /// only primaries are returned.
     fn crowded(&self, groups: &[GroupStanding<'_>]) -> Vec<Candidate> {
         let members = groups.iter().flat_map(|group| crowded_members(group, self.domains));
         members
@@ -338,7 +348,8 @@ impl<'a> Search<'a> {
             .collect()
     }
 
-    /// Where a member can go, the best first. With `new_volumes`, also where its volumes cannot.
+    /// Returns the possible targets of a member, the best first. With `new_volumes`, this includes
+    /// nodes that its current volumes cannot reach.
     fn choices(&self, member: &Candidate, new_volumes: bool) -> Vec<Choice> {
         let pod = &member.pod;
         let view = self.view();
@@ -379,7 +390,7 @@ impl<'a> Search<'a> {
         choices
     }
 
-    /// The result of `then` in a cluster in which the member has moved.
+    /// Runs `then` as if the member had moved to node `to`, and undoes the move afterwards.
     fn after<T>(
         &mut self,
         member: &Candidate,

@@ -1,4 +1,5 @@
-//! Where the scheduler of an evicted pod puts it, and what keeps it from nodes that are no better.
+//! Predicts where the scheduler puts an evicted pod, and which nodes have to be closed so that the
+//! pod lands on a better node.
 
 use super::Move;
 use crate::framework::Framework;
@@ -6,27 +7,27 @@ use crate::framework::choice::{best, favourites};
 use crate::safety::obeys_closing;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
-/// Closing more nodes for one pod would disturb others.
+/// The most nodes that are closed to steer one pod. Closing more would disturb other workloads.
 const CLOSED_MAX: usize = 10;
 
 /// The schedulers of the cluster.
 #[derive(Clone, Copy)]
 pub struct Schedulers<'a> {
-    /// Decides as kube-scheduler does.
+    /// A scheduler that makes the same decisions as kube-scheduler.
     pub kube_scheduler: &'a Framework,
     /// The profiles of Quorate.
     pub quorate: &'a [Framework],
 }
 
-/// A node that helps, and how a pod gets there.
+/// The node on which a pod will land, and the nodes that have to be closed to get it there.
 pub(crate) struct Destination {
     pub node: NodeIndex,
-    /// The nodes that must take no new pods meanwhile.
+    /// The nodes that must take no new pods until the pod has its node.
     closed: NodeSet,
 }
 
 impl<'a> Schedulers<'a> {
-    /// The scheduler that a pod names.
+    /// Returns the scheduler that will place the pod, according to its `schedulerName`.
     pub(crate) fn of(&self, pod: &PodInfo) -> &'a Framework {
         self.profile_of(pod).unwrap_or(self.kube_scheduler)
     }
@@ -40,8 +41,9 @@ impl<'a> Schedulers<'a> {
         self.kube_scheduler.filter(pod, view).unwrap_or_default().feasible.into_iter().collect()
     }
 
-    /// None if the pod fits on no wanted node, or cannot be kept from the others. The `home` nodes
-    /// of its old volumes are closed in any case.
+    /// Finds the nodes to close so that the pod lands on one of the `wanted` nodes. Returns None if
+    /// it fits on none of them, or cannot be kept off the others. The `home` nodes, which can reach
+    /// its old volumes, are always closed.
     pub(crate) fn steer(
         &self,
         pod: &PodInfo,
@@ -52,8 +54,8 @@ impl<'a> Schedulers<'a> {
         let mut closed = home.clone();
         let mut closings_left = if obeys_closing(&pod.spec) { CLOSED_MAX } else { 0 };
 
-        // The configuration of kube-scheduler is not known, so only closing all other nodes is
-        // certain. If they are too many, the scores have to do.
+        // The configuration of kube-scheduler is unknown, so the result is certain only if all
+        // unwanted nodes are closed. If there are too many, rely on the predicted scores.
         if !self.is_quorate(pod) {
             let mut others = self.feasible(pod, view);
             others.difference_with(wanted);
@@ -73,7 +75,9 @@ impl<'a> Schedulers<'a> {
                 favourites.first()?;
                 let node = best(&favourites, &vec![0; favourites.len()], &view, pod, 0);
 
-                // Closed nodes change the limits of Quorate's stages, which a view does not show.
+                // Closing nodes changes the limits that Quorate's stages apply, which this
+                // prediction does not model. So close all other feasible nodes too, if they are few
+                // enough.
                 let mut others = self.feasible(pod, &view);
                 others.remove(node);
                 if self.is_quorate(pod) && !closed.is_empty() && others.len() <= closings_left {

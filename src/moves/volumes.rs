@@ -8,10 +8,10 @@ use crate::steps::{Action, Brief, Command, Step, WAIT_MAX};
 
 const VOLUMES_NAMED_MAX: usize = 4;
 
-/// No command closes more nodes to keep a new pod from its old volumes.
+/// The most nodes that are closed to keep a new pod from starting with its old volumes.
 const HOME_NODES_MAX: usize = 50;
 
-/// Why nobody knows where a new volume of the pod would be.
+/// Returns why the location of a new volume for the pod cannot be predicted, or None if it can.
 pub(super) fn unknown_place(view: &View<'_>, pod: &PodInfo) -> Option<String> {
     let volumes = view.volumes().shown();
     let claims = view.snapshot().next_claims(pod);
@@ -29,7 +29,8 @@ pub(super) fn unknown_place(view: &View<'_>, pod: &PodInfo) -> Option<String> {
     })
 }
 
-/// A warning if nothing shows that a new volume of the pod has room on a node's own disks.
+/// Returns a warning if the pod needs a new local volume, and the cluster does not report the free
+/// storage of its nodes.
 pub(super) fn unknown_room(view: &View<'_>, pod: &PodInfo) -> Option<&'static str> {
     let volumes = view.volumes().shown();
     let is_unknown = bound(view, pod).any(|(claim, volume)| {
@@ -46,8 +47,9 @@ pub(super) fn unknown_room(view: &View<'_>, pod: &PodInfo) -> Option<&'static st
     )
 }
 
-/// The open nodes on which a successor could start with the old volumes; none if they are too many.
-/// While they are closed it stays pending, and no budget refuses to evict a pending pod.
+/// Returns the uncordoned nodes on which the member's new pod could start with the old volumes, or
+/// None if there are too many. While these nodes are closed, the new pod stays pending, so no
+/// PodDisruptionBudget can refuse its eviction.
 pub(super) fn home_nodes(view: &View<'_>, pod: &PodInfo) -> Option<NodeSet> {
     let volumes: Vec<_> = bound(view, pod).map(|(_, volume)| volume).collect();
     if volumes.is_empty() || pod.node_name.is_empty() {
@@ -61,7 +63,7 @@ pub(super) fn home_nodes(view: &View<'_>, pod: &PodInfo) -> Option<NodeSet> {
     (home.len() <= HOME_NODES_MAX).then_some(home)
 }
 
-/// Keeps the volumes of a member when its claims are deleted.
+/// Returns the step that sets a member's volumes to `Retain`, so that they outlive their claims.
 pub(super) fn retain(grant: &Grant) -> Option<Step> {
     let names: Vec<_> = grant.volumes().collect();
     if names.is_empty() {
@@ -79,7 +81,8 @@ pub(super) fn retain(grant: &Grant) -> Option<Step> {
     Some(step.with(grant.retain()).briefly(Brief::Note(note)))
 }
 
-/// Evicts a pod and deletes its claims. With `is_recreated`, claims of the same names follow.
+/// Returns the commands that evict a pod and delete its claims. `is_recreated` says whether the
+/// controller will create new claims with the same names.
 pub(super) fn release(
     view: &View<'_>,
     pod: &PodInfo,
@@ -89,8 +92,9 @@ pub(super) fn release(
     let evict = Command::evict(&pod.key, pod.stored_uid());
     let evict_successor = Command::evict(&pod.key, None);
     let Some(claim) = grant.claims().next() else { return vec![evict] };
-    // No budget refuses the eviction of a pending pod. It holds no claim back either, unless its
-    // lost host has just returned. Earlier commands may have replaced it.
+    // The claims of a pending pod are deleted first. No budget can refuse its eviction, and it does
+    // not block their deletion unless its lost host has just returned. The eviction names no uid,
+    // because earlier commands may have replaced the pod.
     if pod.node_name.is_empty() {
         return [grant.delete_claims(!is_lost(view, pod)), vec![evict_successor]].concat();
     }
@@ -104,22 +108,22 @@ pub(super) fn release(
         false => Command::is_not_pending(&pod.key),
     };
 
-    // The eviction comes first, because the deletion of a claim cannot be taken back. If a
-    // successor is faster than the deletion, it is pending without a claim, and leaves too.
+    // Evict first, because the deletion of a claim cannot be undone. If the new pod is created
+    // before the claim is gone, it stays pending without a claim, and is evicted too.
     let mut commands = [vec![evict], grant.delete_claims(false)].concat();
     commands.extend(grant.volumes().next().map(|_| released));
     commands.push(goes_on.or_else(evict_successor));
     commands
 }
 
-/// The claims that a pod would give up, as far as they are known.
+/// Returns the known data claims of a pod, which are deleted if it gets new volumes.
 fn replaced<'a>(view: &'a View<'_>, pod: &'a PodInfo) -> impl Iterator<Item = &'a ClaimInfo> {
     let names = view.snapshot().data_claims(pod);
     let claims = view.volumes().shown().claims_of(pod).flatten();
     claims.filter(move |claim| names.contains(&&claim.key.name))
 }
 
-/// The same with their volumes.
+/// Like `replaced`, but returns each claim with its volume, and skips claims without one.
 fn bound<'a>(
     view: &'a View<'_>,
     pod: &'a PodInfo,

@@ -1,5 +1,6 @@
 //! Takes one Move of any kind through its phases, for the daemon and for `plan --apply`. Each phase
-//! is stored before its step is taken, and the verdict is asked again just before a member leaves.
+//! is stored in the API server before it is acted on, and safety is checked again just before a
+//! member leaves.
 //!
 //! ```text
 //!  MakingRoom ─▶ Evicting ─▶ Returning ─▶ Succeeded
@@ -26,34 +27,36 @@ use crate::planted::{Bug, planted};
 use crate::safety::{Clearance, Departure, Readiness, Restriction, Verdict, database_of};
 use crate::snapshot::{Member, PodInfo, View};
 
-/// How long a phase may take until its evictions are sent: to be stored, and to get its proofs.
+/// The time limit for a phase to send its evictions. In this time, the phase has to be stored and
+/// the safety checks have to pass.
 const PREPARING_MAX: Duration = Duration::from_secs(45);
-/// How long displaced pods may take to leave.
+/// How long the pods that are evicted to make room on the target may take to leave.
 const MAKING_ROOM_MAX: Duration = Duration::from_secs(10 * 60);
-/// After this time, the Move names a displaced pod that is still there.
+/// After this time, the Move's status message names a displaced pod that has not left yet.
 const DISPLACED_SLOW_AFTER: Duration = Duration::from_secs(60);
 /// How long a member may take to be ready again.
 const RETURNING_MAX: Duration = Duration::from_secs(60 * 60);
-/// When a fence without an answer is sent again.
+/// The pause before an unanswered [`Call::Fence`] is sent again.
 const FENCE_PAUSE: Duration = Duration::from_secs(5);
-/// How long a member stays after its places are held. A binding that kube-scheduler has decided
-/// just before a hold shows in this time.
+/// How long to wait between holding room for a member and evicting it. If kube-scheduler has given
+/// that room to another pod just before the hold, the binding appears in this time.
 const HOLD_SHOWS_WITHIN: Duration = Duration::from_secs(1);
-/// An eviction fails if somebody has just written to the pod. It is tried so often.
+/// The most attempts to evict a member. An eviction fails with a conflict if the pod has just
+/// changed.
 const CONFLICTS_MAX: usize = 3;
 
 #[derive(Debug)]
 pub(crate) struct Executor {
-    /// The move as it should be stored.
+    /// The desired state of the Move object, which the caller writes to the API server.
     pub object: api::Move,
     /// When the phase began.
     pub since: Instant,
-    /// What a person has agreed to.
+    /// The restrictions that a person has accepted for this move, such as a new volume.
     consent: Vec<Restriction>,
     method: Method,
     eviction: Eviction,
     leases: Leases,
-    /// The versions of the member that had changed when their eviction arrived.
+    /// The member's resource versions for which an eviction has failed with a conflict.
     outdated: Vec<Str>,
     /// Why the API server has refused the eviction of the member.
     refusal: Option<String>,
@@ -65,30 +68,31 @@ pub(crate) struct Executor {
 #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 pub(crate) enum Method {
     Eviction,
-    /// By the commands of its procedure.
+    /// The commands of the database's replacement procedure remove the member.
     Commands,
-    /// It stays on its node, and commands give it the role of another member.
+    /// The member stays on its node, and commands swap its role with that of another member.
     Roles(Box<RoleChange>),
 }
 
-/// The evictions of the current phase.
+/// The progress of the evictions in the current phase.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Eviction {
     NotSent,
     Displacing,
-    /// With the version of the member.
+    /// The member's eviction was sent, with this resource version as its precondition.
     Sent(Str),
-    /// It may still succeed. The next fence is due then.
+    /// The eviction may still take effect. Holds the time at which to send the next
+    /// [`Call::Fence`].
     InDoubt(Instant),
-    /// The caller runs the commands that take its place.
+    /// The caller is running commands instead of an eviction.
     Commands,
 }
 
-/// What is known of the cluster.
+/// The state of the cluster from which the executor decides its next step.
 pub(crate) struct Observed<'a> {
     pub view: &'a View<'a>,
     pub domains: &'a FailureDomains,
-    /// The pod of the move, also if it is pending.
+    /// The pod that is being moved, even if it is pending.
     pub member: Option<&'a Arc<PodInfo>>,
     /// The uids of the other pods that are being evicted, although the view does not show it yet.
     pub away: &'a BTreeSet<Str>,
@@ -98,12 +102,12 @@ pub(crate) struct Observed<'a> {
     pub now: Instant,
 }
 
-/// What only the one who makes a move knows.
+/// The checks that the executor leaves to its caller, which is the daemon or `plan --apply`.
 pub(crate) trait Caller {
     /// Fails with the reason if the move is no longer wanted, or cannot succeed.
     fn check(&self, object: &api::Move, next: &Next) -> Result<(), String>;
 
-    /// Since when the places of the member are kept for it. None while a hold is on its way.
+    /// Returns since when room has been held for the member, or None if a hold is not in place yet.
     fn held_since(&self, _object: &api::Move) -> Option<Instant> {
         Some(Instant::default())
     }
@@ -114,21 +118,23 @@ pub(crate) trait Caller {
     }
 }
 
-/// What a move needs while its member is still where it was.
+/// The next step of a move whose member has not left its node yet.
 pub(crate) enum Next {
     /// These stateless pods have to leave the target.
     Displace(Vec<Arc<PodInfo>>),
     Evict,
-    /// Pods are leaving the target, or a pending member is about to get it.
+    /// Wait, because pods are still leaving the target, or a pending member is about to be bound to
+    /// it.
     Wait,
 }
 
 #[derive(Debug)]
 pub(crate) enum Output {
     Call(Call),
-    /// Only for another [`Method`] than an eviction. [`Executor::on_commands_run`] follows.
+    /// The caller has to run the move's commands, and then call [`Executor::on_commands_run`].
+    /// Never used with [`Method::Eviction`].
     RunCommands,
-    /// Answers to earlier calls no longer matter.
+    /// The move has entered a new phase. Answers to earlier calls no longer matter.
     Entered {
         phase: MovePhase,
         has_evicted: bool,
@@ -140,7 +146,8 @@ pub(crate) enum Output {
 pub(crate) enum Call {
     Displace(Clearance),
     Evict(Clearance),
-    /// Changes the member's version, so that an eviction in doubt fails if it arrives later.
+    /// Changes the member's resource version, so that an eviction with an unknown outcome fails if
+    /// it reaches the API server later.
     Fence,
     /// Reads the Lease of a node.
     ReadLease(Str),
@@ -148,15 +155,16 @@ pub(crate) enum Call {
 
 #[derive(Debug)]
 pub(crate) enum CallResult {
-    /// With the version of the Lease, or of the fenced pod unless it is being deleted.
+    /// The call has succeeded. Holds the resource version of the Lease that was read, or of the pod
+    /// after a [`Call::Fence`], unless that pod is being deleted.
     Done(Option<Str>),
     Refused {
         code: u16,
         cause: String,
     },
     NotSent(String),
-    /// Nothing has happened, and the eviction is worth another try: the status of a budget follows
-    /// its pods with a delay.
+    /// The eviction was refused, but should be tried again, because the status of a
+    /// PodDisruptionBudget lags behind its pods.
     #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     Later(String),
     Unknown,
@@ -186,7 +194,7 @@ impl Executor {
         self.object.status.phase
     }
 
-    /// Whether the member is leaving, although a view may not show it yet.
+    /// Whether the member may have been evicted already, even if the cache does not show it yet.
     pub(crate) fn may_have_evicted(&self) -> bool {
         match self.phase() {
             MovePhase::Evicting => self.eviction != Eviction::NotSent,
@@ -198,7 +206,8 @@ impl Executor {
         std::mem::take(&mut self.outputs)
     }
 
-    /// Takes over from a process that is gone. Only a member that may have left needs more steps.
+    /// Takes over a move from a process that has ended. The move continues only if its member may
+    /// have been evicted already. Otherwise, it is cancelled.
     pub(crate) fn adopt(&mut self, now: Instant) {
         match self.phase() {
             MovePhase::MakingRoom => self.cancel("another replica of Quorate has taken over", now),
@@ -209,7 +218,7 @@ impl Executor {
         }
     }
 
-    /// Takes the next step. Returns when to look again if nothing happens.
+    /// Takes the next step of the move. Returns when to call again if no event arrives before.
     pub(crate) fn advance(&mut self, seen: &Observed<'_>, caller: &dyn Caller) -> Option<Instant> {
         if let Method::Roles(change) = self.method.clone() {
             self.change_roles(&change, seen, caller);
@@ -240,9 +249,10 @@ impl Executor {
     pub(crate) fn on_answer(&mut self, call: &Call, answer: CallResult, now: Instant) {
         match (call, answer) {
             (Call::Evict(_), answer) => self.on_eviction(answer, now),
-            // The view shows whether the pod leaves.
+            // The pod is gone or has changed. The cache will show whether it leaves.
             (Call::Displace(_), CallResult::Refused { code: 404 | 409, .. }) => {}
-            // The answer names the pod or its budget, and the member's events repeat the reason.
+            // Hide the server's message, which names a pod or budget of another namespace. The
+            // reason is repeated in events that the member's namespace can read.
             (Call::Displace(other), CallResult::Refused { code, .. })
                 if other.pod().namespace != self.object.metadata.namespace =>
             {
@@ -264,12 +274,12 @@ impl Executor {
             {
                 self.cancel(&format!("nothing shows that node {node} is alive: {cause}"), now);
             }
-            // A node that has just joined has no Lease yet.
+            // Other errors only cause another read. For example, a new node has no Lease yet.
             (Call::ReadLease(node), _) => self.leases.observe(node, None, now),
         }
     }
 
-    /// All commands that [`Output::RunCommands`] has asked for have succeeded.
+    /// Records that all commands requested by [`Output::RunCommands`] have succeeded.
     #[cfg(feature = "kubernetes")]
     pub(crate) fn on_commands_run(&mut self, now: Instant) {
         if matches!(self.method, Method::Commands) {
@@ -282,7 +292,8 @@ impl Executor {
         self.enter(MovePhase::Cancelled, reason, now);
     }
 
-    /// The steps while the member is still where it was. Returns a time that it waits for.
+    /// Takes the steps before the member leaves: checks safety, makes room and sends the eviction.
+    /// Returns the time to wait for, if any. An error is the reason to cancel the move.
     fn prepare(
         &mut self,
         seen: &Observed<'_>,
@@ -346,7 +357,8 @@ impl Executor {
         Ok(None)
     }
 
-    /// Returns when a displaced pod counts as slow.
+    /// Names a displaced pod in the Move's status if it is slow to leave. Returns the time from
+    /// which it counts as slow.
     fn report_slow_pod(&mut self, seen: &Observed<'_>) -> Option<Instant> {
         let slow_at = self.since.plus(DISPLACED_SLOW_AFTER);
         let pod = self.still_displaced(seen)?;
@@ -439,7 +451,7 @@ impl Executor {
             CallResult::Refused { code: 404 | 409, cause } | CallResult::NotSent(cause) => {
                 self.cancel(&format!("the member was not evicted: {cause}"), now);
             }
-            // A proxy may have sent the call twice, and the copy can still succeed.
+            // A proxy may have sent the eviction twice, and the duplicate can still succeed.
             CallResult::Refused { cause, .. } => {
                 self.refusal = Some(cause);
                 self.eviction = Eviction::InDoubt(now);

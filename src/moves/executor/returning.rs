@@ -1,4 +1,4 @@
-//! The end of a move: whether its member is back, and the database is whole again.
+//! The last phase of a move: waits until the member is back and all members are ready.
 
 use std::collections::BTreeSet;
 
@@ -43,8 +43,8 @@ impl Executor {
     }
 }
 
-/// Whether the pod of a move is gone, and all members report that they are ready. After a rebuild,
-/// others may still wait for theirs.
+/// Whether the old pod of a move is gone, and all members report that they are ready. After a
+/// rebuild, other members may still be pending, because they wait for their own rebuilds.
 pub(crate) fn is_back(
     object: &api::Move,
     view: &View<'_>,
@@ -60,8 +60,8 @@ pub(crate) fn is_back(
         && voters(&database).all(|member| Health::of(view, &member.pod, member.node).is_ready())
 }
 
-/// Whether the target of a move has not shown yet that the member starts there. No other running
-/// member goes there meanwhile.
+/// Whether a move blocks its target node, because its member has not yet started successfully
+/// there. Until then, no other running member is moved to that node.
 pub(crate) fn occupies_target(
     object: &api::Move,
     view: &View<'_>,

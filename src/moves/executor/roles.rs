@@ -24,8 +24,9 @@ impl Executor {
             return;
         }
 
-        // A client can report success for an order that changes nothing, so the answers decide.
-        // The old primary may restart, and its kubelet reports that later than the database.
+        // A client can report success for a command that changed nothing, so check the roles that
+        // the database reports. Check the pods too: the old primary may restart, and its kubelet
+        // reports that later than the database does.
         let Observed { view, domains, away, now, .. } = *seen;
         let groups = database(&self.object, view, domains);
         let are_up = groups.iter().all(|group| members_are_up(view, group, None, away).is_ok());
@@ -35,7 +36,7 @@ impl Executor {
     }
 }
 
-/// Fails unless the last answers show both members as they were planned.
+/// Fails unless the database's latest answers show both members in the roles that the plan assumed.
 fn is_as_planned(change: &RoleChange, seen: &Observed<'_>) -> Result<(), String> {
     if let Some(cause) = seen.view.snapshot().groups().failure_of_asking(&change.group) {
         return Err(cause.to_string());
