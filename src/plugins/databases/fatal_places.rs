@@ -48,9 +48,9 @@ impl<'a> FatalPlaces<'a> {
         Self { pod, domains, groups: groups.collect() }
     }
 
-    /// Returns the nodes on which the pending member would make a domain fatal. A level above hosts
-    /// is ignored if no placement could be safe on it: if the pod's eligible nodes are all in one
-    /// domain, or if the domains would be too few even if there were three.
+    /// Returns the nodes on which the pending member would be in a fatal domain. A level above
+    /// hosts is ignored if no placement could be safe on it: if the pod's eligible nodes are all in
+    /// one domain, or if the domains would be too few even if there were three.
     pub(crate) fn nodes(&self, view: &View<'_>) -> NodeSet {
         let eligible = eligible_once_ready(self.pod, view);
         full_nodes(self.fatal_limits().filter(|Limit { units, level, .. }| {

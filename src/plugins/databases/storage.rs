@@ -21,6 +21,7 @@ pub(super) struct FreeDisks {
     /// The number of free volumes on each node. A volume that n nodes can access adds 1/n to each.
     pub counts: Vec<f32>,
     /// The size in bytes of each node's smallest free volume, which VolumeBinding would choose.
+    /// Infinite for a node without a free volume.
     pub smallest: Vec<f32>,
 }
 

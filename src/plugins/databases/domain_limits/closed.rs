@@ -54,7 +54,8 @@ pub(super) struct GroupOfPod {
     pub units: Units,
     /// The nodes of the other voters.
     pub hosts: NodeSet,
-    /// The level by which the database itself keeps copies apart, and the number of copies.
+    /// The label of the level whose domains the database itself uses to keep copies apart, and the
+    /// number of copies. None if it has no such level, or if `units` counts racks.
     pub own_level: Option<(Str, u32)>,
     /// Whether the group is declared to have one member.
     is_single: bool,
@@ -77,7 +78,9 @@ impl GroupOfPod {
         Rc::new(Self { membership: membership.clone(), units, hosts, own_level, is_single })
     }
 
-    /// The closed domains of all levels. `usable` are the nodes on which the pod could run at all.
+    /// Returns the closed domains of all `levels`, and the full ones among the domains that the
+    /// administrator has declared. `usable` are the nodes that the pod may use, whether they are
+    /// full or not. `has_room` says whether the pod fits on a node now.
     pub(super) fn closed_domains(
         self: &Rc<Self>,
         view: &View<'_>,
@@ -143,7 +146,8 @@ impl GroupOfPod {
         closed
     }
 
-    /// The domains that would have more than `limit` members if the pod were added.
+    /// Returns the domains to which the pod would add a member, or a rack, beyond `limit`.
+    /// `members` has the domain of each other member or rack, sorted by domain.
     fn full_at(&self, limit: u32, members: &[(Domain, Unit)]) -> Vec<Domain> {
         members
             .chunk_by(|(first, _), (second, _)| first == second)
@@ -220,6 +224,7 @@ fn reserved_for_racks(
 }
 
 /// Returns the index of the first level whose largest domain has no more nodes than `hosts`.
+/// Returns the number of levels if there is no such level.
 fn first_no_wider(levels: &[(&LevelDomains, Mode)], hosts: &NodeSet) -> usize {
     let widest = |level: &LevelDomains| {
         let sizes = level.column.domains().map(|domain| level.column.nodes(domain).len());

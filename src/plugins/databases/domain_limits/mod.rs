@@ -36,13 +36,14 @@ const NO_DRIVER: &str = "node(s) without the CSI driver of the pod's volumes";
 pub struct DomainLimits {
     /// The closed domains of each level, the widest level first.
     levels: Vec<ClosedDomains>,
-    /// Domains that would have too many members after a scale-down. They are avoided only if
-    /// `levels` leave another node.
+    /// Domains that would have too many members after a scale-down. The pod avoids them only if the
+    /// limits in `levels` leave it a node elsewhere.
     after_shrinking: Vec<CrowdedAfterShrinking>,
     /// Domains that are [crowded](Cause::Crowded), but within their limit. They are avoided only if
     /// all other limits leave another node.
     crowded: Vec<ClosedDomains>,
-    /// Nodes that lack the CSI driver of the pod's volumes. The pod would not start there.
+    /// Nodes that lack the CSI driver of the pod's volumes. The pod would not start there, so the
+    /// filter refuses them unless no other node is left.
     without_driver: NodeSet,
 }
 
@@ -95,8 +96,8 @@ fn required_levels(
     levels.filter(|level| level.is_required)
 }
 
-/// Returns the nodes in `nodes` that the limits allow. If they allow none, optional limits are
-/// dropped until a node remains.
+/// Returns the nodes in `nodes` that the limits of the pod's groups allow. If they allow none,
+/// optional limits are dropped until a node remains. `Required` limits can still leave none.
 pub(super) fn safest_among(
     nodes: &NodeSet,
     pod: &PodInfo,
@@ -120,12 +121,13 @@ pub fn voting<'a>(
         .filter(move |membership| membership.voter && kind_of(membership, view) == kind)
 }
 
-/// Whether a group of a pod counts voters or racks.
+/// Returns what the limits of this membership's group count: single voters or whole racks.
 pub fn kind_of(membership: &Membership, view: &View<'_>) -> UnitKind {
     UnitKind::of(&view.group(&membership.key), membership)
 }
 
-/// Whether an event may change the limits of a group, or free room within them.
+/// Requeues the pod if the event may change the limits of its groups, or may let it fit on a node
+/// that the limits allow.
 pub fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
     match event {
         ClusterEvent::NodeUpdated { old, new } => {
@@ -214,7 +216,8 @@ impl DomainLimits {
     }
 
     /// Drops the limits of the levels that are narrower than the level `key`. For example, if `key`
-    /// is the zone label, the limits of racks and hosts are dropped.
+    /// is the zone label, the limits of racks and hosts are dropped. Does nothing if `key` is not a
+    /// level.
     pub fn leave_out_narrower_than(&mut self, key: &str, domains: &FailureDomains) {
         let position = |key: &str| domains.levels.iter().position(|level| &*level.key == key);
         let widest = position(key);
@@ -236,7 +239,8 @@ impl DomainLimits {
     }
 
     /// Returns the limits to enforce among `nodes`. Optional limits are dropped, the widest level
-    /// first, until a node remains.
+    /// first, until a node remains or only required limits are left. Optional limits that refuse
+    /// unlabelled nodes are added last, if [`avoiding`] allows that.
     fn kept(&self, nodes: &NodeSet) -> Vec<&ClosedDomains> {
         let (unlabelled, mut kept): (Vec<_>, Vec<_>) = self
             .levels
@@ -325,7 +329,7 @@ fn let_return_to_volume(levels: &mut [ClosedDomains], pod: &PodInfo, view: &View
 
 /// Returns the limits in `kept` plus `unlabelled`, which refuses the nodes that lack a level's
 /// label. Returns None if that would leave the pod no node, or force it onto the host of another
-/// member.
+/// member although `kept` alone does not.
 ///
 /// To make room for `unlabelled`, only limits of the same level are dropped. So a missing rack
 /// label never puts too many members into a zone.

@@ -94,7 +94,8 @@ impl ClosedDomains {
         }
     }
 
-    /// Why the nodes with room do not take the pod.
+    /// Describes the limit that keeps the pod off these nodes, for example "no zone may have more
+    /// than 1 of the 3 members of …".
     fn rule(&self) -> String {
         let units = &self.group.units;
         let members = match (self.cause, units.kind) {

@@ -6,7 +6,7 @@ use crate::groups::{LevelRule, Membership, Mode, Source};
 use crate::steps::Command;
 
 /// Returns the name of the policy that makes `level` `Required` for the group, and the `kubectl`
-/// command that changes it to `Preferred`.
+/// command that changes the level to `Preferred`. Returns None if no policy requires the level.
 pub(super) fn requiring_policy(membership: &Membership, level: &str) -> Option<(String, Command)> {
     let Membership { definition, key, .. } = membership;
     let is_required = |rule: &LevelRule| &*rule.key == level && rule.mode == Mode::Required;

@@ -105,7 +105,8 @@ impl<'a> ShrinkingSet<'a> {
     }
 
     /// Returns the smallest size after a scale-down at which the group still includes the pod, and
-    /// can be spread safely over this number of `domains`.
+    /// can be spread safely over this number of `domains`. Returns None if no size below the
+    /// present one qualifies.
     fn smallest_safe_size(&self, domains: u32) -> Option<u32> {
         (self.position.max(1) + 1..self.size).find(|size| {
             let tolerance = self.tolerance(*size);
@@ -119,9 +120,10 @@ impl<'a> ShrinkingSet<'a> {
     /// domains. With three zones, these ranges are 0 to 2, 3 to 5, and so on. The group is then
     /// evenly spread after any scale-down, in whatever order its pods were scheduled.
     ///
-    /// A quorum needs this rule only if its pods are scheduled out of order, because the limit for
-    /// a smaller group cannot count pods that have no node yet. A database that keeps a copy in
-    /// each domain always needs it. Otherwise the result is None.
+    /// Returns None if the pod does not need this rule. A database that keeps a copy in each domain
+    /// always needs it. A quorum needs it only after the first range, and only if its pods are
+    /// scheduled out of order: the limit for a smaller group cannot count pods that have no node
+    /// yet.
     fn round(&self, level: &LevelDomains, domains: u32) -> Option<Range<u32>> {
         let is_in_order = self.placed.len() == self.position as usize
             && self.placed.iter().all(|(position, _)| *position < self.position);
@@ -149,9 +151,9 @@ impl<'a> ShrinkingSet<'a> {
 }
 
 impl CrowdedAfterShrinking {
-    /// Converts this entry into a mandatory limit if its level is `Required`. Returns None if the
-    /// required limits in `closed` refuse all other nodes. That happens if higher ordinals were
-    /// placed first, and the pod would then wait forever.
+    /// Converts this entry into a mandatory limit. Returns None if its level is not `Required`, or
+    /// if the required limits in `closed` refuse all other nodes. The latter happens if higher
+    /// ordinals were placed first, and the pod would then wait forever.
     pub(super) fn required(
         &self,
         group: &Rc<GroupOfPod>,

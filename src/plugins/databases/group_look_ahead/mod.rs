@@ -47,8 +47,8 @@ pub struct GroupLookAhead {
 /// The other members of a group that still need a node.
 struct Unplaced {
     completion: Completion,
-    /// The node sets of the members that can use only some nodes. Such a member has one set for the
-    /// nodes that it may use, and one for those of them that have room for it.
+    /// The distinct sets of nodes to which these members are restricted. A member can add two sets:
+    /// the nodes that it may use, and those of them that have room for it.
     pinned: Vec<NodeSet>,
 }
 
@@ -62,7 +62,7 @@ struct Classes<'a> {
 #[derive(PartialEq, Eq, Hash)]
 struct Class {
     levels: Vec<ClassOnLevel>,
-    /// For each pinned member, whether it can use the node.
+    /// For each set in `Classes::pinned`, whether it contains the nodes of this class.
     suits: Vec<bool>,
 }
 
@@ -101,7 +101,8 @@ impl SetPlugin for GroupLookAhead {
 
 impl GroupLookAhead {
     /// Describes the other members that still need a node. Returns None if none of them is
-    /// restricted to certain nodes, or if they cannot all be placed wherever the pod goes.
+    /// restricted to certain nodes, or if they could not all be placed even without the pod and
+    /// without the limits of preferred levels.
     fn unplaced(
         &self,
         pod: &PodInfo,
@@ -172,8 +173,8 @@ fn level_capacity(level: &LevelDomains, limit: u32, units: &Units, eligible: &No
     Room { domain: found.collect(), left }
 }
 
-/// Returns up to `members` nodes of each class, because the members cannot use more than that. This
-/// keeps the flow network small that decides whether all members can be placed.
+/// Returns up to `members` nodes of each class, because the members cannot use more than that. A
+/// flow network decides whether all members can be placed, and fewer nodes keep it small.
 fn sample_of_each_class(
     levels: &[(Room, Mode)],
     pinned: &[NodeSet],
@@ -213,7 +214,8 @@ impl<'a> Classes<'a> {
     }
 }
 
-/// Gives up preferred levels, the widest first, until all members can be placed.
+/// Drops preferred levels, the widest first, until all members can be placed. Returns `completion`
+/// with the remaining levels, or None if the required levels alone leave a member no place.
 fn relax_until_placeable(
     mut completion: Completion,
     mut levels: Vec<(Room, Mode)>,

@@ -33,7 +33,9 @@ struct Puzzle {
 }
 
 /// Finds the nodes on which the pod would leave another pod of its database no safe domain. Returns
-/// None unless the pod is in a requirement that has only some pods of its StatefulSet.
+/// None unless the pod is in a requirement that has only some pods of its StatefulSet. Also returns
+/// None if the database is too large to search, or if fewer than two of its requirements can lose a
+/// member.
 pub(super) fn dead_ends(
     pod: &PodInfo,
     memberships: &[Membership],
@@ -141,7 +143,7 @@ impl Puzzle {
     }
 
     /// Whether all pods without a domain can get one. The pods that are in the most requirements
-    /// are tried first.
+    /// are tried first. Also returns true once the search has used up its `steps`.
     fn completes(
         &self,
         places: &mut [Option<Domain>],

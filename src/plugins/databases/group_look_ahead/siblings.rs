@@ -17,8 +17,9 @@ pub struct Sibling<'a> {
     pub requests: &'a Resources,
 }
 
-/// Returns the group's other voters that have no node yet. A voter that can use no node at all is
-/// left out, because no placement of `pod` can help it.
+/// Returns up to `MEMBERS_MAX` other voters of the group that have no node yet, including those
+/// without a pod. Terminating pods and pods of lower priority are left out. So is a voter that can
+/// use no node at all, because no placement of `pod` can help it.
 ///
 /// `usable` are the nodes that the pod itself could use.
 pub fn siblings<'a>(

@@ -80,9 +80,9 @@ impl VictimPlugin for QuorumPreemption {
 
     /// Like `protected`, for the case that the preempting pod is a database `member`. Two kinds of
     /// pods lose their protection. If the member's own database has stopped, pods that are only
-    /// guessed to be a database lose it. And pods of other namespaces lose it if nothing but their
-    /// own namespace's policy says that they are a database, so that one tenant cannot block the
-    /// database of another.
+    /// guessed to be a database lose it. And pods of other namespaces lose it unless a claim, an
+    /// image, a preset or a ClusterPlacementPolicy suggests that they are a database. So one tenant
+    /// cannot block the database of another with a PlacementPolicy alone.
     fn protected_from(
         &self,
         member: &PodInfo,
@@ -101,7 +101,7 @@ impl VictimPlugin for QuorumPreemption {
     }
 
     /// Returns two costs of evicting `pods`: the number of primaries among them, and the number of
-    /// members beyond the first of each group.
+    /// voters beyond the first of each group. Three voters of one group make the second cost 2.
     fn costs(&self, view: &View<'_>, pods: &[Arc<PodInfo>]) -> Vec<usize> {
         let mut primaries = 0;
         let mut members = 0;
@@ -116,8 +116,9 @@ impl VictimPlugin for QuorumPreemption {
         vec![primaries, members - groups.len()]
     }
 
-    /// Counts the victims that have few other nodes: members with a local volume, members with any
-    /// volume that some nodes do not reach, and pods of DaemonSets.
+    /// Returns three counts of victims that have few other nodes: voters with a local volume,
+    /// voters with any volume that has a node affinity, and pods of DaemonSets. Terminating pods
+    /// are not counted.
     fn minor_costs(&self, view: &View<'_>, pods: &[Arc<PodInfo>]) -> Vec<usize> {
         let staying = || pods.iter().filter(|pod| !pod.terminating && votes(view, pod).count() > 0);
         let local = staying().filter(|pod| has_local_volume(pod, view)).count();

@@ -34,9 +34,9 @@ pub const REGISTRATION: Registration = Registration {
     build: |args| Ok(Instance::of_set(QuorumSpread { memo: topology_memo::of_args(args)? })),
 };
 
-/// An unready member counts as failed if it is this much older than the pod being placed. The value
-/// is a judgement: it should outlast a normal start, but not the time after which an operator adds
-/// a replacement.
+/// An unready member counts as failed if it is at least this much older than the pod being placed.
+/// The value is a judgement: it should outlast a normal start, but not the time after which an
+/// operator adds a replacement.
 const START_SECONDS: u32 = 300;
 
 #[derive(Debug, Default)]

@@ -42,7 +42,8 @@ pub struct Trial<'a> {
 struct PendingPod<'a> {
     pod: &'a PodInfo,
     demands: Vec<Demand<'a>>,
-    /// The nodes on which this pod fits now.
+    /// The nodes on which this pod fits now, up to `WAITING_MAX + 1` of them. Empty for the pod
+    /// that is being placed.
     nodes: Vec<NodeIndex>,
 }
 
@@ -84,9 +85,10 @@ impl<'a> PendingPods<'a> {
         });
     }
 
-    /// Leaves out the pods that can wait: those that wait for a safer place, or for which an
-    /// autoscaler can add a node. Pods with a volume or a higher priority stay. A member that waits
-    /// may never take the room that is left for it, and then both pods would wait in vain.
+    /// Leaves out the pods that can wait: those that wait for a safer place, or all pods if the
+    /// cluster has an autoscaler. Pods that a volume restricts, or that have a higher priority,
+    /// always stay. A member that waits may never take the room that is left for it, and then both
+    /// pods would wait in vain.
     pub fn leave_out_patient(&mut self, view: &View<'_>) {
         let snapshot = view.snapshot();
         let priority = self.own.pod.template.priority;
@@ -163,6 +165,7 @@ impl<'a> PendingPod<'a> {
     }
 
     /// Returns how many pods like this one fit on `node` in addition to the pods in `beside`.
+    /// Returns 0 if anti-affinity keeps this pod apart from one of them.
     fn room(&self, node: NodeIndex, beside: &[&PendingPod<'_>]) -> i64 {
         if beside.iter().any(|other| self.avoids(other) || other.avoids(self)) {
             return 0;

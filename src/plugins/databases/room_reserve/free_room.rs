@@ -115,7 +115,7 @@ fn free_on_nodes<'a>(view: &View<'a>) -> [Cow<'a, [f32]>; 4] {
 }
 
 /// Returns how many more volumes can be attached to each node. The result is empty if the drivers
-/// of the pod's volumes have no limit.
+/// of the pod's volumes have no limit on any of the `candidates`.
 fn attachments(pod: &PodInfo, candidates: &[NodeIndex], view: &View<'_>) -> Vec<f32> {
     let volumes = view.volume_ids(pod);
     let has_limit = |node: &NodeIndex| {

@@ -47,8 +47,8 @@ impl<'a> Level<'a> {
         }
     }
 
-    /// Returns how many more members fit into each domain. Returns None if room is not scarce, that
-    /// is, if more than `plenty` quorums fit.
+    /// Returns how many more members fit into each domain, given the `places` of each node. Returns
+    /// None if room is not scarce, that is, if more than `plenty` quorums fit.
     pub(super) fn sums_if_scarce(
         &self,
         plenty: f32,

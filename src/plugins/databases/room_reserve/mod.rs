@@ -161,7 +161,9 @@ impl SetPlugin for RoomReserve {
     }
 }
 
-/// The nodes that members like the pod can use, whether they are full or not.
+/// Returns the nodes that members like the pod can use now, whether they are full or not. Nodes
+/// that are cordoned, not ready or without the pod's CSI driver are left out, unless they are among
+/// the `candidates`.
 fn usable_now(pod: &PodInfo, candidates: &[NodeIndex], view: &View<'_>) -> NodeSet {
     let mut usable = eligible_nodes(pod, view);
     usable.difference_with(view.nodes().unschedulable());
@@ -212,7 +214,8 @@ impl Candidates<'_> {
         all.filter(|(_, rule)| rule.is_none()).map(|(node, _)| *node)
     }
 
-    /// Drops the nodes to which a rule applies, unless it applies to all that remain.
+    /// Drops the nodes to which `rule` applies. Drops none if that would leave no node, or only
+    /// hosts of other members that are not worth sharing for this rule.
     fn avoid(&mut self, rule: Scarcity, applies: impl Fn(NodeIndex) -> bool) {
         // A rule may force the pod onto the host of another member only if the cluster is busy, or
         // if the other hosts are full. Saving a large disk is never worth that.
@@ -230,8 +233,8 @@ impl Candidates<'_> {
         }
     }
 
-    /// Drops the nodes on which `taken`, such as the size of the disk that the pod would get, is
-    /// more than `CLEARLY_MORE` times that of the best remaining node.
+    /// Like `avoid`, for the nodes on which `taken`, such as the size of the disk that the pod
+    /// would get, is more than `CLEARLY_MORE` times that of the best remaining node.
     fn avoid_more(&mut self, rule: Scarcity, taken: impl Fn(NodeIndex) -> f32) {
         let least = self.remaining().map(&taken).fold(f32::INFINITY, f32::min);
         self.avoid(rule, |node| taken(node) > CLEARLY_MORE * least);
