@@ -7,10 +7,10 @@ use crate::framework::ArgsError;
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DefaultPreemptionArgs {
-    /// The search stops once it has found this many candidate nodes, as a percentage of the nodes
-    /// on which preemption might help.
+    /// The number of candidate nodes to look for, as a percentage of the nodes on which preemption
+    /// might help. `minCandidateNodesAbsolute` applies instead if it is larger.
     pub min_candidate_nodes_percentage: i32,
-    /// The minimum number of candidate nodes to find before the search stops.
+    /// The minimum number of candidate nodes to look for.
     pub min_candidate_nodes_absolute: i32,
 }
 

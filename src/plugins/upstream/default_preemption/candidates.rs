@@ -58,6 +58,7 @@ impl<'a> CandidateSearch<'a> {
     }
 
     /// Returns the candidates among `nodes`: nodes on which evicting some pods makes the pod fit.
+    /// The search may stop early, once it has found `wanted` candidates.
     pub(super) fn among(&mut self, nodes: &NodeSet) -> Vec<Candidate> {
         let mut without_victims = nodes.clone();
         without_victims.difference_with(&self.with_victims);

@@ -51,7 +51,9 @@ impl Unhelpful {
     }
 }
 
-/// The fewest and least important pods whose eviction makes room on a node.
+/// Selects the pods of lower priority to evict from `node` so that the pending pod fits, sparing
+/// the most important ones first. The inner error says why evictions cannot help on this node. The
+/// outer error means that a plugin has failed.
 pub(super) fn victims_on(
     attempt: &FailedAttempt<'_>,
     node: NodeIndex,
@@ -91,7 +93,8 @@ pub(super) fn victims_on(
     }))
 }
 
-/// Puts back the pods that can stay. Those whose eviction costs the most are tried first.
+/// Puts each victim back into `dry_run` if the pending pod then still fits. The victims whose
+/// eviction costs the most are tried first.
 fn spare(victims: &[Victim], dry_run: &mut DryRun<'_>) -> Result<(), CycleError> {
     let mut order: Vec<&Victim> = victims.iter().collect();
     order.sort_by_key(|victim| {

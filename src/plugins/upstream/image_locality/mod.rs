@@ -14,9 +14,11 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 
 pub const NAME: &str = "ImageLocality";
 
-/// A node scores 0 if the pod's images on it add up to no more than this size.
+/// A node scores 0 if the pod's images on it add up to no more than this size. Each image's size is
+/// first multiplied by the share of nodes that have it.
 const SIZE_BYTES_MIN: i64 = 23 << 20;
-/// A node gets the best score once the pod's images on it add up to this size per image.
+/// A node gets the best score once the pod's images on it add up to this size for each image that
+/// the pod uses. Sizes are weighted as in `spread_bytes`.
 const SIZE_BYTES_MAX: i64 = 1000 << 20;
 
 pub const REGISTRATION: Registration = Registration {

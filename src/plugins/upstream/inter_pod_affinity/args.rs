@@ -7,7 +7,8 @@ use crate::framework::ArgsError;
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct InterPodAffinityArgs {
-    /// What a placed pod's required affinity towards the incoming pod adds to the score: 0 to 100.
+    /// The weight, from 0 to 100, with which a placed pod's required affinity towards the incoming
+    /// pod is scored.
     pub hard_pod_affinity_weight: i32,
     /// Whether to ignore the preferred terms of existing pods if the incoming pod has no preferred
     /// terms itself.

@@ -76,7 +76,8 @@ pub fn query(term: &AffinityTerm) -> PodQuery {
 }
 
 /// The nodes that satisfy the pod's required affinity. For each topology key, the node's domain
-/// must contain a pod that matches all terms.
+/// must contain a pod that matches all terms. If no domain has such a pod, the pod itself may be
+/// the first, provided that it matches all terms.
 fn matching_affinity(pod: &PodInfo, terms: &[AffinityTerm], view: &View<'_>) -> NodeSet {
     let all_terms = PodQuery {
         all_of: terms.iter().map(|term| (term.scope.clone(), term.selector.clone())).collect(),

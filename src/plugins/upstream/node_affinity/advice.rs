@@ -63,7 +63,8 @@ pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Proposal> {
     advice
 }
 
-/// The labels in the node selector, and in a node affinity with a single term.
+/// Returns up to `LABELS_TRIED_MAX` labels that the pod requires: those of its node selector, and
+/// the `In` conditions of its required node affinity if that has a single term.
 fn demands(pod: &Pod) -> Vec<RequiredLabel> {
     let selector = pod.spec.node_selector.iter().map(|(key, value)| RequiredLabel {
         key: key.clone(),
@@ -89,7 +90,8 @@ fn term(pod: &Pod) -> Option<&NodeSelectorTerm> {
 }
 
 /// Advises adding a required label to the node that has the pod's volume. The pod has run there
-/// before, so the node has probably lost the label.
+/// before, so the node has probably lost the label. Returns None if no volume restricts the pod, if
+/// the node lacks none of the label keys, or if users should not set the missing label.
 fn label_at_volume(blocked: &BlockedPod<'_>, demands: &[RequiredLabel]) -> Option<Proposal> {
     let place = blocked.volumes_at?;
     let node = blocked.view.nodes().info(blocked.nodes.iter().next()?);
@@ -172,8 +174,9 @@ impl RequiredLabel {
         advice.into_iter().map(|one| one.because(&cause)).collect()
     }
 
-    /// Among the values that nodes with room have for this label, returns the one that is most
-    /// similar to the required value.
+    /// Among the values that nodes with room have for this label, returns the one that shares the
+    /// most characters with the first allowed value. Returns None if none of these nodes has the
+    /// label.
     fn similar(&self, blocked: &BlockedPod<'_>) -> Option<Str> {
         let table = blocked.view.nodes();
         let wanted = self.values.first()?;

@@ -65,8 +65,9 @@ impl BalanceScore<'_> {
         ((1.0 - deviation) * 100.0) as i64
     }
 
-    /// The fast path for the usual case: two resources, both offered by every node. Returns None in
-    /// any other case, and the caller then scores each node separately.
+    /// The fast path for the usual case: two resources that all `nodes` offer, in amounts that are
+    /// neither negative nor huge. Writes the results to `scores`. Returns None in any other case,
+    /// and the caller then scores each node separately.
     fn score_pairs(
         &self,
         nodes: &[NodeIndex],

@@ -47,7 +47,7 @@ fn a_pod_scores_by_how_much_it_evens_out() {
     // The requested share of a resource is capped at 100%.
     check(&[], &[("cpu", "300")], 56);
     // The node starts with shares of 1/4, 1/4 and 2/4, an evenness of 88. The pod raises CPU and
-    // memory to 2/4.
+    // memory to 2/4. The GPUs are scored only if the pod requests some.
     check(&THREE, &[("cpu", "1"), ("memory", "4Gi"), ("a.b/gpu", "0")], 75);
     check(&THREE, &[("cpu", "1"), ("memory", "4Gi"), ("a.b/gpu", "1")], 78);
     check(&["cpu", "a.b/gpu"], &[("cpu", "1"), ("a.b/gpu", "1")], 78);

@@ -140,7 +140,8 @@ fn larger_or_less(blocked: &BlockedPod<'_>) -> String {
     format!("add a larger node{}, or request less", that_has(blocked.pod))
 }
 
-/// The labels that the pod asks for, for example ` with disk=ssd`.
+/// Returns a clause with the labels of the pod's node selector, such as ` with disk=ssd`, or an
+/// empty string if it has none.
 fn selected(blocked: &BlockedPod<'_>) -> String {
     let labels = blocked.pod.spec.node_selector.iter();
     let labels: Vec<String> = labels.map(|(key, value)| format!("{key}={value}")).collect();
@@ -175,7 +176,8 @@ impl Shortages<'_> {
     }
 }
 
-/// An amount as Kubernetes writes it.
+/// Formats an amount as a Kubernetes quantity. Memory and ephemeral storage of at least 1 MiB are
+/// rounded up to whole MiB.
 fn amount(name: &str, value: i64) -> String {
     match name {
         CPU => Quantity::from_milli(value).canonical(),

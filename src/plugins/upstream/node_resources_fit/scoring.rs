@@ -60,7 +60,8 @@ impl Score for AllocationScore<'_> {
 
 impl AllocationScore<'_> {
     /// The fast path, which scores a block of nodes by `part(requested, capacity)` as a percentage
-    /// of the capacity. Returns None if an amount is negative or too large, or if a capacity is 0.
+    /// of the capacity. Returns None if an amount is negative or too large, if a capacity is 0, or
+    /// if there is no resource to score.
     fn score_block(
         &self,
         nodes: &[NodeIndex],

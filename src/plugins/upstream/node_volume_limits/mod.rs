@@ -193,8 +193,9 @@ impl LimitFilter<'_> {
         };
         drivers.drivers.iter().filter_map(|(driver, limit)| Some((driver, (*limit)?))).any(
             |(driver, limit)| {
-                // As in kube-scheduler, a volume that is attached but not used by any pod is
-                // counted twice: once as attached and once as new.
+                // As in kube-scheduler, a volume of this pod that is already attached to the node,
+                // but not used by any pod there, is counted twice: once as attached and once as
+                // new.
                 let of_driver = |volume: &&VolumeId| volume.driver == *driver;
                 let new = self.counted(Some(drivers)).filter(of_driver);
                 let new = new.filter(|volume| users(volume) <= 0).count();

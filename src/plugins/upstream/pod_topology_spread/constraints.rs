@@ -44,7 +44,9 @@ pub enum ConstraintError {
 }
 
 impl PodTopologySpread {
-    /// Returns the pod's constraints, or the default ones, whose `whenUnsatisfiable` is `action`.
+    /// Returns the pod's constraints whose `whenUnsatisfiable` is `action`. A pod without any
+    /// constraints gets the default ones, but only if a Service or its controller provides a
+    /// selector for them.
     pub fn constraints(
         &self,
         pod: &PodInfo,

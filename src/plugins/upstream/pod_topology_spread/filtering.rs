@@ -117,7 +117,8 @@ fn count(
     Counted { pods, limit }
 }
 
-/// The count of the emptiest domain.
+/// Returns the number of matching pods in the emptiest domain, or 0 if there are fewer domains than
+/// `minDomains`. Only the domains of `eligible` nodes are considered, or all if it is None.
 fn least(pods: &DomainSums, constraint: &Constraint, eligible: Option<&NodeSet>) -> i64 {
     let domains = match eligible {
         None => pods.column().len(),

@@ -190,8 +190,9 @@ impl Score for SoftTaints<'_> {
     }
 }
 
-/// Returns advice for a node with a temporary taint, such as `not-ready`: repair the node or wait.
-/// A toleration would not help, because the pod would not start on a node that is down.
+/// Returns advice for a node with a temporary taint, such as `not-ready`: repair the node, wait, or
+/// remove an out-of-service taint. A toleration would not help, because the pod would not start on
+/// a node that is down.
 fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Proposal {
     let node = blocked.view.nodes().name(node);
     let cause = format!("node {node} has the taint {}", Taint::names(taints));
@@ -222,7 +223,8 @@ fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Propo
 }
 
 /// Advises removing the taints from a node that has the pod's volume. The pod has run there, so the
-/// taints were added later. Returns None for temporary taints and those of the control plane.
+/// taints were added later. Returns None if no volume restricts the pod, or if one of the taints is
+/// temporary or marks the control plane.
 fn remove(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Option<Proposal> {
     let must_stay = |taint: &&Taint| taint.is_passing() || taint.is_of_control_plane();
     let place = blocked.volumes_at.filter(|_| !taints.iter().any(must_stay))?;

@@ -5,10 +5,11 @@
 //! a new volume:        decided ── selected-node written ─▶ the provisioner creates it ──▶ bound
 //! ```
 //!
-//! The next step is derived from the current objects. If an object has Quorate's write, the binding
-//! waits. If it had the write and has lost it, it was reset and the binding fails. If it never had
-//! the write, the write is sent, even if somebody else has changed the object since the decision,
-//! because operators also write to new claims.
+//! The next step is derived from the current objects. Quorate writes one field for each claim: the
+//! volume's `claimRef` or the claim's `selected-node`. If the field is set as decided, the binding
+//! waits. If Quorate has written it and it is gone, the binding fails. If Quorate has not written
+//! it yet, it does so now, even if somebody else has changed the object since the decision, because
+//! operators also write to new claims.
 
 use std::time::Duration;
 
@@ -123,7 +124,9 @@ fn step(
 }
 
 /// Returns the next step in binding an existing volume to a claim. Quorate writes the volume's
-/// `claimRef`, and the PersistentVolume controller completes the binding.
+/// `claimRef`, and the PersistentVolume controller completes the binding. `has_changed` says
+/// whether the volume has changed since the decision, and `written` whether Quorate has already
+/// written the `claimRef`.
 fn bind(
     claim: &ClaimInfo,
     volume: &VolumeInfo,
@@ -151,7 +154,8 @@ fn bind(
 
 /// Returns the next step in provisioning a volume. Quorate writes the node into the claim's
 /// `selected-node` annotation, and the provisioner creates the volume. The provisioner removes the
-/// annotation if it cannot serve that node.
+/// annotation if it cannot serve that node. `has_changed` says whether the claim has changed since
+/// the decision, and `written` whether Quorate has already written the annotation.
 fn select(
     claim: &ClaimInfo,
     node: &Str,
@@ -177,8 +181,9 @@ fn select(
     }))
 }
 
-/// Checks that the node still has enough free storage for the claim. A write that was lost or
-/// refused may be sent again long after the decision, and the driver may report less by then.
+/// Checks that the node still has enough free storage for the claim. If writing the claim's
+/// `selected-node` annotation fails, it may be retried long after the decision, and the driver may
+/// report less by then.
 fn check_capacity(claim: &ClaimInfo, node: &NodeInfo, snapshot: &Snapshot) -> Result<(), String> {
     let size = claim.size.as_ref().map_or(0, Quantity::value);
     let view = snapshot.view();

@@ -212,8 +212,8 @@ impl PreBindPlugin for VolumeBinding {
             Progress::Wait(_) if waited >= self.timeout => {
                 binding::failed("context deadline exceeded")
             }
-            // Writes are still outstanding after the timeout, so they have been tried several times
-            // by now. Give up.
+            // A claim or volume still has to be updated after the timeout, so that update has been
+            // tried several times by now. Give up.
             Progress::Do(_) if waited > self.timeout => {
                 binding::failed("context deadline exceeded")
             }

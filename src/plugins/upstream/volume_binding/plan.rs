@@ -47,8 +47,8 @@ struct Candidates<'a> {
     error: Option<String>,
 }
 
-/// The free storage for one new volume. If the driver publishes no capacity, `published` is None
-/// and every node is assumed to have room.
+/// The free storage for one new volume. If the driver publishes no capacity, or the claim has no
+/// size, `published` is None and every node is assumed to have room.
 pub(super) struct AvailableCapacity<'a> {
     published: Option<FreeStorage<'a>>,
     pub size: i64,
@@ -170,6 +170,7 @@ impl<'a> VolumePlanner<'a> {
     }
 
     /// Adds the unbound claims to `plan`. Returns a reason if one cannot get a volume on this node.
+    /// `reaches_bound` says whether the node can access all bound volumes of the pod.
     fn plan_late(
         &self,
         index: NodeIndex,
@@ -289,7 +290,7 @@ impl<'a> AvailableCapacity<'a> {
     }
 
     /// Returns the published capacity on `node` that can hold the volume, or `NoSpace`. Returns
-    /// `Ok(None)` if the driver publishes no capacity.
+    /// `Ok(None)` if the driver publishes no capacity, or if the claim has no size.
     pub(super) fn find(&self, node: NodeIndex) -> Result<Option<FreeCapacity<'a>>, NoSpace> {
         let Some(storage) = &self.published else { return Ok(None) };
         storage.on(node).find(|free| free.volume_max >= Some(self.size)).map(Some).ok_or(NoSpace)

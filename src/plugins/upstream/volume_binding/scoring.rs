@@ -96,7 +96,8 @@ fn of_class<'c, 'p>(classes: &'c mut Vec<OfClass<'p>>, class: &'p Str) -> &'c mu
     &mut classes[position]
 }
 
-/// Returns the requested share of the capacity in percent, rounded down.
+/// Returns the requested share of the capacity in percent, rounded down. Returns 100 if the
+/// capacity is 0 or is exceeded.
 fn utilization(of: &OfClass<'_>) -> f64 {
     if of.capacity == 0 || of.requested > of.capacity {
         return 100.0;

@@ -35,9 +35,9 @@ fn is_tied(pod: &PodInfo, node: &str, view: &View<'_>) -> bool {
     open.any(|claim| volumes.selected_node(claim).is_some_and(|selected| **selected == *node))
 }
 
-/// Whether a claim's selected node or volume has changed. If the claim belongs to a sibling, a node
-/// that was reserved for the sibling may now be free. It is not known here which pods use a claim,
-/// so any claim in the pod's namespace counts.
+/// Whether `change` may free a node that was reserved for another pod of the same controller: the
+/// claim had a selected node or a volume, and that has changed. It is not known here which pods use
+/// a claim, so any claim in the pod's namespace counts.
 fn may_untie_sibling(pod: &PodInfo, change: &ChangedObject<'_, ClaimInfo>) -> bool {
     let ties = |claim: &ClaimInfo| (claim.selected_node.clone(), claim.volume.clone(), claim.lost);
     let is_tied = |claim: &ClaimInfo| claim.selected_node.is_some() || !claim.volume.is_empty();
