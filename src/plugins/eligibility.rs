@@ -61,14 +61,16 @@ pub fn has_untolerated_taint(taints: &[Taint], spec: &PodSpec) -> bool {
     first_untolerated(taints, &spec.tolerations).is_some()
 }
 
-/// The nodes that the pod may run on.
+/// Returns the nodes that the pod's node selector, required node affinity and tolerations allow,
+/// except those that an extender has refused for the pod. The nodes may be full.
 pub fn eligible_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let mut nodes = allowed_nodes(&pod.spec, view);
     nodes.difference_with(&view.refused_by_extenders(pod));
     nodes
 }
 
-/// The nodes that a pod with this spec may run on, unless an extender refuses them.
+/// Returns the nodes that the node selector, required node affinity and tolerations of `spec`
+/// allow. Unlike `eligible_nodes`, this ignores extenders.
 pub(crate) fn allowed_nodes(spec: &PodSpec, view: &View<'_>) -> NodeSet {
     let mut nodes = RequiredNodeAffinity::of(spec).matching_nodes(view, view.nodes().present());
     let groups = view.nodes().taint_groups().iter();

@@ -72,12 +72,12 @@ impl<'a> Growth<'a> {
         nodes.iter().filter(suits).collect()
     }
 
-    /// The zones that have no node for the pod, but are known to exist.
+    /// Returns the zones that have no node for the pod yet, but may get one.
     pub(crate) fn expected_zones(&self) -> Vec<Str> {
         expected_zones_like(self.pod, self.view, &self.model)
     }
 
-    /// Whether an autoscaler may add a node for the pod, in any zone.
+    /// Whether an autoscaler may add a node for the pod in at least one known zone.
     pub(crate) fn may_add_host(&self) -> bool {
         self.stored_wait()
             .map_or_else(|| !self.zones_that_may_grow().is_empty(), |wait| wait.new_host)
@@ -101,7 +101,9 @@ impl<'a> Growth<'a> {
         nodes.iter().filter(|node| zones.contains(&zone_of(*node, self.view))).collect()
     }
 
-    /// Whether an autoscaler may add a node for the pod in a zone, or is adding one.
+    /// Whether an autoscaler may add a node for the pod in `zone`, or is adding one. Always false
+    /// unless the pod is a voter with automatic repair enabled, and no new claim of it has selected
+    /// a node.
     pub(crate) fn is_possible_in(&self, zone: &Str) -> bool {
         self.has_pool(zone, |scaling| scaling.may_grow || scaling.is_growing)
     }

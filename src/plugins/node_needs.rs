@@ -32,7 +32,8 @@ pub(crate) fn that_has_unlike(pod: &PodInfo, view: &View<'_>, nodes: &NodeSet) -
     clause([selected_labels(&pod.spec), taints].concat())
 }
 
-/// One phrase for each condition of the node selector and the required node affinity.
+/// Returns one phrase for each condition of the node selector and the required node affinity. An
+/// affinity with several terms becomes a single phrase: "either …, or …".
 pub(crate) fn selected_labels(spec: &PodSpec) -> Vec<String> {
     let selector = spec.node_selector.iter();
     let mut all: Vec<String> = selector.map(|(key, value)| format!("{key}={value}")).collect();

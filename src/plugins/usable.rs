@@ -33,8 +33,9 @@ pub(crate) fn eligible_once_ready(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     nodes
 }
 
-/// Returns the nodes that the pod could use if they were ready, uncordoned and empty. A new node is
-/// included even if it lacks the pod's CSI driver or the driver's labels, which may still come.
+/// Returns the nodes that the pod could use if they were ready, uncordoned and had all their
+/// resources free. Nodes that anti-affinity forbids now are left out. A new node is included even
+/// if it lacks the pod's CSI driver or the driver's labels, which may still come.
 pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let mut nodes = eligible_once_ready(pod, view);
     nodes.difference_with(&excluded_by_anti_affinity(pod, view));
@@ -53,7 +54,9 @@ pub(crate) fn soon_usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
 }
 
 /// Returns the nodes in `nodes` that are large enough for the pod, can access its storage, and were
-/// not refused by an extender.
+/// not refused by an extender. A node that lacks the pod's CSI driver or the driver's labels is
+/// included if `may_get_drivers` is true for it. If a new claim has selected a node, no other node
+/// is included.
 fn suitable(
     nodes: &NodeSet,
     pod: &PodInfo,
