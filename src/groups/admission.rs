@@ -25,7 +25,8 @@ pub struct Stamp {
 }
 
 /// Returns a MutatingAdmissionPolicy and its binding for each kind of pod that the preset knows.
-/// Pods that mount a new member's claim before the member does, such as init Jobs, get their own.
+/// Pods that mount a new member's claim before the member does, such as init Jobs, get a separate
+/// policy.
 pub fn manifests(preset: &Preset, stamp: &Stamp) -> Vec<Value> {
     let mut manifests = Vec::new();
     for (index, part) in preset.parts.iter().enumerate() {

@@ -45,8 +45,9 @@ pub struct Catalogue {
     /// The kinds of custom resources that are read for other information than a database's size.
     read: Vec<ResourceKind>,
     unknown: Arc<Definition>,
-    /// The valid policies. The first one that matches a pod applies. Namespaced policies come
-    /// before cluster-wide ones, and each kind is sorted by age (oldest first), then by name.
+    /// The valid policies that have a selector. The first one that matches a pod applies.
+    /// Namespaced policies come before cluster-wide ones, and each kind is sorted by age (oldest
+    /// first), then by name.
     policies: Vec<Arc<Policy>>,
     /// A cache of definitions with a policy applied. The key is the index of the policy and the
     /// index of the definition, which is None for pods that no preset knows.
@@ -209,7 +210,8 @@ impl Catalogue {
         if self.roles.is_empty() { found } else { self.with_answers(candidate, found) }
     }
 
-    /// Returns the groups of a pod according to its labels and owners, without asking an engine.
+    /// Returns the groups of a pod from the preset that fits it, or else from a guess. The
+    /// requirements of engines are not applied yet. `policy` is the index of the pod's policy.
     fn packaged(&self, candidate: MemberCandidate<'_>, policy: Option<usize>) -> Vec<Membership> {
         let MatchedDefinitions { places, labels } = self.find(candidate);
         let Some(first) = places.first() else {
@@ -229,7 +231,8 @@ impl Catalogue {
         definitions.map(|definition| membership(candidate, definition, &preset, several)).collect()
     }
 
-    /// The groups of a pod that no preset knows.
+    /// Returns the guessed groups of a pod that no preset knows. `policy` is the index of the pod's
+    /// policy.
     fn unknown(&self, candidate: MemberCandidate<'_>, policy: Option<usize>) -> Vec<Membership> {
         let mut guesses = guess::guesses(candidate);
         let definition = match policy {
@@ -237,7 +240,8 @@ impl Catalogue {
             None => self.unknown.clone(),
         };
         if policy.is_some() {
-            // All pods that a policy selects form one group, even if they have different owners.
+            // A pod that a policy selects gets exactly one group here, even if the guess has found
+            // several or none.
             guesses.truncate(1);
             if guesses.is_empty() {
                 guesses.push(Guess::of_owner(candidate));
@@ -282,7 +286,8 @@ impl Catalogue {
         self.policies.iter().any(|policy| !policy.namespaces.is_everything())
     }
 
-    /// The kinds of custom resources from which presets read sizes.
+    /// Returns the kinds of custom resources from which Quorate reads the sizes and other settings
+    /// of databases. A definition whose rule is only a guess adds no kind.
     pub fn declaring_kinds(&self) -> BTreeSet<ResourceKind> {
         let known = self.definitions.iter().filter(|definition| !definition.rule_is_guess);
         let kinds = known.flat_map(|definition| {
@@ -298,7 +303,8 @@ impl Catalogue {
         self.definitions.iter().take(known).map(|definition| &**definition)
     }
 
-    /// Finds the preset that matches these labels best, and returns its best matching definition.
+    /// Returns the best matching definition of the preset that matches these labels best, or None
+    /// if no preset matches them.
     pub(super) fn matched(&self, labels: &Labels) -> Option<&Definition> {
         let places = self.best(self.matching(labels), |_| false);
         places.first().map(|place| &*self.definitions[*place])
@@ -312,9 +318,10 @@ impl Catalogue {
         places.flatten().copied().filter(fits).collect()
     }
 
-    /// Returns the definitions of the preset that fits the pod best: a preset that matches the
-    /// pod's labels and, if possible, its owners. If no preset matches the labels, the kind of an
-    /// owner selects the preset, and label keys are compared without their domain prefix.
+    /// Returns the matching definitions of the preset that fits the pod best: a preset that matches
+    /// the pod's labels and, if possible, its owners. If no preset matches the labels, the kind of
+    /// an owner selects the preset, and label keys are compared without their domain prefix. If no
+    /// preset knows such a kind either, the name of the pod's image is tried.
     fn find(&self, candidate: MemberCandidate<'_>) -> MatchedDefinitions {
         let places = self.matching(candidate.labels);
         let owned: Vec<(&OwnerDefinitions, bool)> = self.owned(candidate).collect();
@@ -337,9 +344,9 @@ impl Catalogue {
         MatchedDefinitions { places: places.into_iter().map(fork).collect(), labels: None }
     }
 
-    /// Finds the definitions for a Helm chart that was installed under another name, by the name of
-    /// its image, which still equals the chart's. Finds none if an engine knows the image, because
-    /// that engine then provides the rules.
+    /// Finds the definitions for a StatefulSet's pod whose Helm chart was installed under another
+    /// name. The name of the pod's image is used, because it still equals the chart's name. Finds
+    /// none if an engine knows the image, because that engine then provides the rules.
     fn find_renamed(&self, candidate: MemberCandidate<'_>) -> Vec<usize> {
         let name = candidate.program.trim_end_matches("-all");
         let has_engine = candidate.software.is_some_and(|software| software.engine().is_some());
@@ -391,8 +398,9 @@ impl Catalogue {
         })
     }
 
-    /// Keeps only the definitions of the best preset. A preset that knows the pod's owners wins,
-    /// and then the one whose selector has the most requirements.
+    /// Keeps those of the definition indexes in `places` that belong to the best preset. A preset
+    /// that knows the pod's owners (`is_owned`) wins, and then the one whose selector has the most
+    /// requirements.
     fn best(&self, mut places: Vec<usize>, is_owned: impl Fn(&usize) -> bool) -> Vec<usize> {
         let said = |place: &usize| self.definitions[*place].selector.requirements().len();
         places.sort_by_cached_key(|place| (!is_owned(place), Reverse(said(place)), *place));
@@ -478,7 +486,8 @@ fn first_ordinal(candidate: MemberCandidate<'_>) -> u32 {
     if is_of_stateful_set(candidate) { candidate.first_ordinal } else { 1 }
 }
 
-/// The number at the end of a pod's name.
+/// Returns the number after the last hyphen of a pod's name, such as 2 for `db-2`. Returns None if
+/// the name does not end with a hyphen and a number.
 pub fn ordinal(name: &str) -> Option<u32> {
     name.rsplit_once('-')?.1.parse().ok()
 }

@@ -44,7 +44,8 @@ pub struct ClaimedMember {
 impl Catalogue {
     /// Returns the set that a claim belongs to. If a preset knows the claim, the set is its group.
     /// Otherwise, claims form a set if they have the same controller and their names differ only in
-    /// numbers, such as `db-1` and `db-2`.
+    /// numbers, such as `db-1` and `db-2`. Returns None if the claim has neither a preset nor a
+    /// controller.
     pub fn claim_set(&self, claim: Claimed<'_>) -> Option<ClaimSet> {
         let Some(definition) = self.definition_of_claim(claim.labels) else {
             return (!claim.controller.is_empty()).then(|| ClaimSet {
@@ -63,8 +64,8 @@ impl Catalogue {
         })
     }
 
-    /// The groups of the member that a claim is for. `pod` has the labels of a pod that mounts the
-    /// claim and is not that member.
+    /// Returns the groups of the member that a claim is for, or none if no preset knows the claim.
+    /// `pod` has the labels of a pod that mounts the claim and is not that member.
     pub fn memberships_of_claim(
         &self,
         claim: Claimed<'_>,
@@ -93,7 +94,8 @@ impl Catalogue {
         memberships
     }
 
-    /// Returns the definition of the group whose members have claims with these labels.
+    /// Returns the definition of the group whose members have claims with these labels, or None if
+    /// no preset matches the labels.
     fn definition_of_claim(&self, claim: &Labels) -> Option<&Definition> {
         let described = self.definitions().filter_map(|definition| {
             let claims = definition.claims.as_ref().filter(|claims| claims.matches(claim))?;

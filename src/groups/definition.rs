@@ -24,14 +24,15 @@ pub struct Definition {
     pub claims: Option<Selector>,
     /// All pods that the preset's custom resource owns belong to the group, whatever their labels.
     pub all_owned: bool,
-    /// The label whose value names the database. By default, the topmost owner's name is used.
+    /// The label whose value names the database. Without it, the database is usually named after
+    /// the topmost custom resource or StatefulSet that owns the pod.
     pub cluster: Option<Str>,
     /// The labels that distinguish the groups of one database, such as a shard label.
     pub parts: Vec<Str>,
     /// The label whose value names the member. By default, the pod's name is used.
     pub member: Option<Str>,
-    /// The label with the rack that the database uses for the member. Members of the same rack can
-    /// share a failure domain, members of different racks cannot.
+    /// The label with the rack that the database uses for the member. The database keeps copies of
+    /// the same data in different racks, so members of one rack can share a failure domain.
     pub rack: Option<Str>,
     pub role: Option<Role>,
     pub initial_primary: InitialPrimary,
@@ -80,7 +81,7 @@ pub struct Definition {
 /// Settings that apply unless the policy of a database has its own.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Defaults {
-    /// The name of the ClusterPlacementPolicy.
+    /// The name of the ClusterPlacementPolicy that sets these defaults.
     pub name: Str,
     /// The default rules for levels. Levels that are not listed stay in effect, whereas the list in
     /// a policy with a selector replaces all levels.
@@ -102,8 +103,9 @@ pub enum CopyUnit {
 pub(crate) const PATIENCE_DEFAULT: Duration = Duration::from_secs(3 * 60);
 
 impl Definition {
-    /// Returns a requirement of the selector for a label that all pods of the group must have. If
-    /// the requirement lists no values, any value matches.
+    /// Returns the selector's first requirement for a label that all pods of the group must have,
+    /// or None if it has no such requirement. If the requirement lists no values, any value
+    /// matches.
     pub(super) fn demanded_label(&self) -> Option<&Requirement> {
         let demands = |requirement: &&Requirement| {
             matches!(requirement.operator, Operator::Equals | Operator::In | Operator::Exists)
@@ -172,7 +174,7 @@ impl Definition {
         fork
     }
 
-    /// The keys of all labels that the definition reads.
+    /// Returns the keys of all pod labels that the definition reads.
     pub(super) fn label_keys(&self) -> impl Iterator<Item = &Str> {
         let selectors = std::iter::once(&self.selector).chain(&self.voters);
         let selected = selectors.flat_map(Selector::requirements).map(|one| &one.key);
@@ -238,7 +240,8 @@ pub struct CopiesFrom {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct ResourceKind {
-    /// The API group. Empty for a fork of an operator, and then any group matches.
+    /// The API group. It is empty for core kinds such as ConfigMap, and for a fork of an operator.
+    /// If it is empty, objects of any API group match.
     pub group: Str,
     pub kind: Str,
     pub plural: Str,
@@ -297,12 +300,12 @@ pub enum Source {
     /// A PlacementPolicy, by its name in the group's namespace.
     Policy(Str),
     ClusterPolicy(Str),
-    /// No preset or policy: pods with the same owner are assumed to be a group.
+    /// No preset or policy applies. The group follows from the pods' owners, labels and image.
     Owner,
 }
 
 impl Source {
-    /// The name of the preset or of the policy.
+    /// Returns the name of the preset or of the policy, or None if the source is neither.
     pub fn name(&self) -> Option<&Str> {
         match self {
             Self::Preset(name) | Self::Policy(name) | Self::ClusterPolicy(name) => Some(name),

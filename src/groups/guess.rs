@@ -38,13 +38,15 @@ const ARBITER: &[&str] = &["-arbiter", "-arb", "-witness"];
 pub(super) struct Guess {
     pub cluster: Str,
     pub part: Str,
-    /// The kind of the topmost owner.
+    /// The kind of the topmost custom resource or StatefulSet that owns the pod. In a guess from
+    /// [`Guess::of_owner`], this is the kind of the pod's direct controller, or empty if it has
+    /// none.
     pub controller: Str,
     pub voter: bool,
 }
 
-/// Guesses the groups of a pod. The list is empty if the pod belongs to no database. Only the pod
-/// and its owners are read, so the result does not depend on which other pods are known.
+/// Guesses the groups of a pod. The list is empty if the pod does not look like a member of a
+/// database. No other pods are read, so the result does not depend on which of them are known.
 pub(super) fn guesses(candidate: MemberCandidate<'_>) -> Vec<Guess> {
     let Some(root) = database(candidate) else {
         return Vec::new();
@@ -91,15 +93,17 @@ pub(super) fn guesses(candidate: MemberCandidate<'_>) -> Vec<Guess> {
 }
 
 impl Guess {
-    /// Returns a group of all pods with the same owner. It is used for pods that a policy selects,
-    /// but that do not look like a database.
+    /// Returns a group that is based only on the pod's owners, or on its name if it has none. It is
+    /// used for pods that a policy selects, but that do not look like a database.
     pub fn of_owner(candidate: MemberCandidate<'_>) -> Self {
         let controller = candidate.owner().map(|owner| owner.kind.clone()).unwrap_or_default();
         Self { cluster: database_name(candidate), part: "".into(), controller, voter: true }
     }
 }
 
-/// Returns the database name for a pod whose labels have none: the name of its topmost owner.
+/// Returns the database name for a pod whose labels have none: the name of the topmost custom
+/// resource or StatefulSet that owns the pod, or else of its direct controller. A pod without a
+/// controller gives its own name, without the number at its end.
 pub(super) fn database_name(candidate: MemberCandidate<'_>) -> Str {
     match root(candidate).or(candidate.owner()) {
         Some(owner) => owner.name.clone(),
@@ -115,11 +119,12 @@ fn stem(name: &Str) -> Str {
     }
 }
 
-/// Returns the pod's topmost owner, or None if the pod cannot be a member of a database.
+/// Returns the topmost custom resource or StatefulSet that owns the pod. Returns None if there is
+/// none, or if the pod cannot be a member of a database, such as the pod of a Job.
 fn database<'a>(candidate: MemberCandidate<'a>) -> Option<&'a OwnerReference> {
     let owners = candidate.owners;
     let is_any = |kind: &str| owners.iter().any(|owner| &*owner.kind == kind);
-    // A Deployment without volumes is a proxy, or the operator itself.
+    // A Deployment without claims is probably a proxy, or the operator itself.
     if candidate.runs_once || is_any("Job") || (is_any("ReplicaSet") && !candidate.has_claims) {
         return None;
     }
@@ -132,8 +137,9 @@ fn root<'a>(candidate: MemberCandidate<'a>) -> Option<&'a OwnerReference> {
     candidate.owners.iter().rev().find(is_root).copied()
 }
 
-/// Returns the name of the database, usually that of the topmost owner. Some operators create one
-/// object for each member, whose own owner may be unknown. The labels provide the name then.
+/// Returns the name of the database, usually that of `root`, the custom resource that owns the pod.
+/// Some operators create one such resource for each member, named like its pod, and its own owner
+/// may be unknown. In that case, a label provides the name if the pod has a suitable one.
 fn cluster(candidate: MemberCandidate<'_>, root: &OwnerReference) -> Str {
     let named = || values(candidate.labels, CLUSTER).next();
     let name = match root.name == *candidate.name {
@@ -143,13 +149,13 @@ fn cluster(candidate: MemberCandidate<'_>, root: &OwnerReference) -> Str {
     name.unwrap_or(&root.name).clone()
 }
 
-/// The values of the labels whose keys end with one of these words.
+/// Returns the values of the labels whose keys have one of `words` after their last `/` or `.`.
 fn values<'a>(labels: &'a Labels, words: &'a [&str]) -> impl Iterator<Item = &'a Str> {
     let found = labels.iter().filter(|(key, _)| words.contains(&word(key)));
     found.map(|(_, value)| value)
 }
 
-/// A label key without the domain of its operator.
+/// Returns the part of a label key after its last `/` or `.`: `shard` for `example.com/shard`.
 fn word(key: &str) -> &str {
     key.rsplit(['/', '.']).next().unwrap_or(key)
 }

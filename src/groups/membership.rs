@@ -15,8 +15,9 @@ pub struct GroupKey {
     pub part: Str,
     /// The preset's name; empty if no preset knows the group.
     pub preset: Str,
-    /// The kind of the objects that control the members, such as `StatefulSet`; empty for pods that
-    /// nothing controls.
+    /// The kind of the members' direct controller, such as `StatefulSet`; empty for pods that
+    /// nothing controls. A group that is guessed from the owners has the kind of the topmost custom
+    /// resource or StatefulSet instead.
     pub controller: Str,
 }
 
@@ -44,7 +45,8 @@ pub enum Primary {
 }
 
 impl GroupKey {
-    /// The name of the database, which can have several groups.
+    /// Returns the name of the group's database as `NAMESPACE/NAME`. A database can have several
+    /// groups.
     pub fn database(&self) -> String {
         format!("{}/{}", self.namespace, self.cluster)
     }

@@ -33,7 +33,8 @@ const TOOLS: &[&str] = &[
     "insight", "manager", "operator", "proxy",
 ];
 
-/// Whether a text has the name of a database product, or a word such as `mariadb` or `db`.
+/// Whether a text has the name of a database product, or a word such as `mariadb` or `db`. The
+/// names of tools for a database, such as `redis-exporter`, do not count.
 pub(crate) fn suggests_database(text: &str) -> bool {
     let text = text.to_ascii_lowercase();
     let mut words = text.split(|c: char| !c.is_ascii_alphabetic());
@@ -48,7 +49,8 @@ pub(crate) fn is_known_kind(presets: &[Preset], group: &str, kind: &str) -> bool
     presets.iter().flat_map(Preset::owner_kinds).any(|it| it.group == group && it.kind == kind)
 }
 
-/// Whether the name of a kind suggests the servers of a database.
+/// Whether the names of a kind and its API group suggest that its objects run database servers.
+/// This is true for `Kafka`, but not for `KafkaTopic`.
 pub(crate) fn is_kind_of_servers(group: &str, kind: &str) -> bool {
     let is_helper = HELPERS.iter().any(|ending| kind.ends_with(ending));
     !is_helper

@@ -6,8 +6,9 @@ use crate::model::PodKey;
 /// The most predecessors that are returned for a pod, because its name can end with any number.
 const ORDINALS_MAX: usize = 100;
 
-/// The pods that have to be ready before a StatefulSet creates the one with this name, the nearest
-/// first. `starts_in_order` tells whether a StatefulSet has the policy `OrderedReady`.
+/// Returns the pods that have to be ready before a StatefulSet creates `pod`, the nearest first,
+/// and at most [`ORDINALS_MAX`]. `starts_in_order` says whether a StatefulSet has the policy
+/// `OrderedReady`. If it has not, no pods are returned.
 pub(crate) fn predecessors(
     pod: &PodKey,
     starts_in_order: impl Fn(&PodKey) -> bool,

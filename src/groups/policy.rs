@@ -21,7 +21,8 @@ use crate::model::{GoDuration, LabelSelector, Selector, SelectorError, Str};
 /// The most levels that a policy may name. Real clusters have fewer kinds of failure domains.
 pub const LEVELS_MAX: usize = 8;
 
-/// The most members that a group may have.
+/// The largest group size that a policy may set. Larger sizes from custom resources or from the
+/// ordinals of pods are capped at this value.
 pub const MEMBERS_MAX: u32 = 1024;
 
 /// The reason why a policy is invalid. An invalid policy is ignored entirely.

@@ -110,9 +110,9 @@ pub struct Setting {
 pub struct HostSwitch {
     pub field: Str,
     pub value: Str,
-    /// The weight of the preferred anti-affinity term that pods have while this field is not set.
-    /// None if they have no affinity then. Pods with any other rules show that the user has
-    /// overridden the field.
+    /// The weight of the preferred anti-affinity term that pods have while `field` is not set. None
+    /// if such pods have no affinity. If pods have any other rules, the user has overridden
+    /// `field`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub weight: Option<i32>,
 }
@@ -243,7 +243,7 @@ pub struct CaughtUp {
 }
 
 impl PresetRemedy {
-    /// The remedy for members with these labels.
+    /// Returns the first remedy in `labelled` whose label these members have, or else this remedy.
     pub fn of(&self, labels: &Labels) -> &Self {
         let has = |condition: &str| match condition.split_once('=') {
             Some((key, value)) => labels.get(key).is_some_and(|own| **own == *value),
@@ -257,8 +257,9 @@ impl PresetRemedy {
         !field.contains("[]") && !self.edit.iter().any(|edit| field.starts_with(&**edit))
     }
 
-    /// Returns the remedy's fields with the values to set. The value is None for fields whose value
-    /// depends on the database, such as the number of members or the scheduler's name.
+    /// Returns the remedy's fields, except `anti_affinity`, with the values to set. The value is
+    /// None for fields whose value depends on the database, such as the number of members or the
+    /// scheduler's name.
     pub fn fields(&self) -> Vec<(&Str, Option<Value>)> {
         let budget = self.budget.as_ref().and_then(|budget| budget.setting.as_ref());
         let settings = self.spread.iter().chain(budget);
@@ -272,8 +273,8 @@ impl PresetRemedy {
         settings.chain(plain).chain(hosts).collect()
     }
 
-    /// Validates the remedy. Returns the first invalid value, and a text that says what is
-    /// expected.
+    /// Validates the remedy. Returns the first invalid value and a text that says what is expected,
+    /// or None if the remedy is valid.
     pub(super) fn fault(&self) -> Option<(Str, &'static str)> {
         if let Some(fault) = self.labelled.values().find_map(Self::fault) {
             return Some(fault);

@@ -1,8 +1,8 @@
 //! Quorum rules: how many members a group can lose while it still serves.
 //!
-//! The size alone does not tell. Of five members, etcd can lose two and PostgreSQL four, but a
-//! store that needs two of three copies can lose only one. Each rule turns a size into this number,
-//! the *tolerance*.
+//! That number does not follow from the size alone. Of five members, etcd can lose two and
+//! PostgreSQL four, but a store that needs two of three copies can lose only one. Each rule turns a
+//! size into this number, the *tolerance*.
 
 use serde::{Deserialize, Serialize};
 

@@ -17,8 +17,8 @@ pub(crate) struct Terms {
     pub counting: Counting,
     pub applies: Applies,
     pub outage: Outage,
-    /// Set if the group has only some of the pods of its StatefulSet. The value is its minimum
-    /// size.
+    /// Set if the group may have only some of the pods of its StatefulSet. The value is the group's
+    /// minimum size.
     pub subset: Option<u32>,
     /// The node label by which the database keeps copies of the same data apart.
     pub apart_by: Option<Str>,
@@ -110,7 +110,9 @@ pub(crate) enum Backend {
 pub struct Fact {
     pub text: String,
     pub origin: Origin,
-    /// The variable, argument, label or field that was read, or whose value is not known.
+    /// The variable, argument, label or field that was read, or whose value is not known. For a
+    /// fact that the database has reported, this names the question and its time. None for an
+    /// assumption.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub field: Option<Str>,
 }
@@ -143,8 +145,9 @@ impl Counting {
 }
 
 impl Terms {
-    /// Ranks the terms by how much was learned from the pod's settings. If the members of a group
-    /// have different terms, the group uses those with the highest weight.
+    /// Ranks the terms by how much was learned from the pod's settings: first by whether `counting`
+    /// adjusts the rule, then by the number of facts that are not assumed. If the members of a
+    /// group have different terms, the group uses those with the highest weight.
     pub fn weight(&self) -> (bool, usize) {
         let read = self.facts.iter().filter(|fact| fact.origin != Origin::Assumed);
         (self.counting != Counting::ByRule, read.count())

@@ -68,9 +68,10 @@ impl Catalogue {
         found
     }
 
-    /// Returns the groups that an engine defines for a pod that a preset knows: for example, if the
-    /// preset names an engine, or if the pod runs Patroni in synchronous mode. A custom resource
-    /// can show that mode too, but not all pods have one.
+    /// Returns the groups that an engine defines for a pod that a preset knows, or None if the
+    /// preset's own groups stay. An engine defines them if, for example, the preset names the
+    /// engine, or the pod runs Patroni in synchronous mode. A custom resource can show that mode
+    /// too, but not all pods have one.
     fn of_preset(
         &self,
         candidate: MemberCandidate<'_>,
@@ -104,7 +105,9 @@ impl Catalogue {
         membership.key.part = format!("shard-{ordinal}").into();
     }
 
-    /// Returns the groups of a pod that no preset knows, if its image belongs to a known engine.
+    /// Returns the groups that the engine of a pod's image defines, for a pod that no preset knows.
+    /// Returns None if no engine knows the image, or none of its requirements applies to the pod.
+    /// Only pods of StatefulSets and ReplicaSets are considered.
     fn of_image(
         &self,
         candidate: MemberCandidate<'_>,

@@ -1,4 +1,4 @@
-//! Engines whose servers are one consensus group.
+//! Engines that rely on a consensus protocol such as Raft, and so need a majority.
 
 use super::server::{Server, quorum_of_copies};
 use super::{Check, Engine, Restart, engine};

@@ -29,9 +29,10 @@ pub(crate) struct Engine {
     pub name: &'static str,
     pub title: &'static str,
     /// The names of the engine's images, without registry and version. A final `*` matches any
-    /// ending.
+    /// ending, unless the image's name contains `operator`.
     pub images: &'static [&'static str],
-    /// The risk of restarting a member. A single requirement can override it with a lower risk.
+    /// The risk of restarting a member. It applies to each of the engine's requirements that does
+    /// not state a lower risk of its own.
     pub restart: Restart,
     /// Whether Quorate's verdicts for this engine are tested by killing real database processes.
     pub tested: bool,
@@ -44,7 +45,7 @@ pub(crate) struct Engine {
     /// The name suffixes that distinguish the workloads of one database, such as `broker` in
     /// `kafka-broker`.
     pub(super) suffixes: &'static [&'static str],
-    /// Returns the requirements that a pod takes part in, the main one first.
+    /// Returns the requirements that a pod takes part in. The main one, if any, comes first.
     pub(super) needs: fn(&Server<'_>) -> Vec<Need>,
     /// Returns the questions that `--ask` runs in a pod to learn its role.
     questions: fn(&Server<'_>) -> Vec<InContainer>,
@@ -81,7 +82,7 @@ const fn engine(restart: Restart) -> Engine {
     }
 }
 
-/// All engines, by name.
+/// All engines, sorted by name.
 pub(crate) const ENGINES: &[Engine] = &[
     sharded::CASSANDRA,
     sharded::CLICKHOUSE,

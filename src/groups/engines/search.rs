@@ -43,7 +43,8 @@ fn needs(server: &Server<'_>) -> Vec<Need> {
     needs
 }
 
-/// Whether the node is master-eligible, and whether it has data.
+/// Returns whether the Elasticsearch node is master-eligible, whether it has data, and a fact that
+/// records whether these roles were read or assumed.
 fn roles(server: &Server<'_>) -> (bool, bool, Fact) {
     let found = |is_master: bool, has_data: bool, field: Option<&str>| {
         let roles = match (is_master, has_data) {

@@ -53,7 +53,8 @@ pub(in crate::groups) struct Server<'a> {
     pub software: Option<&'a Software>,
     pub labels: &'a Labels,
     pub pod: &'a str,
-    /// The name of the pod's StatefulSet or Deployment.
+    /// The name of the pod's StatefulSet, Deployment or other controller. For a pod without a
+    /// controller, this is the pod's own name.
     pub workload: &'a str,
     /// The number of replicas of the pod's StatefulSet.
     pub replicas: Option<u32>,
@@ -142,7 +143,8 @@ impl Process {
         }
     }
 
-    /// The first of these settings that the container has.
+    /// Returns the container's first argument or variable that has one of these names. Arguments
+    /// come before variables, and the order of `names` does not matter.
     pub fn setting(&self, names: &[&str]) -> Option<Setting<'_>> {
         if cfg!(any(test, debug_assertions)) {
             assert!(names.iter().all(|name| settings::is_kept(name)), "{names:?}");
@@ -183,7 +185,7 @@ impl<'a> Server<'a> {
             || self.processes().first().is_some_and(|process| process.is_bitnami)
     }
 
-    /// The first of these settings that the main container has.
+    /// Returns the main container's first argument or variable that has one of these names.
     pub(super) fn setting(&self, names: &[&str]) -> Option<Setting<'a>> {
         self.processes().first()?.setting(names)
     }
@@ -197,15 +199,17 @@ impl<'a> Server<'a> {
     }
 
     /// Checks whether a label, or else the last word of the workload's name, gives the pod one of
-    /// these roles. If so, returns where the role was found.
+    /// these roles. Returns the label's key or a phrase that says where the role was found, or None
+    /// if the pod has none of the roles.
     pub(super) fn role(&self, roles: &[&str]) -> Option<&'static str> {
         let last = self.workload.rsplit('-').next().unwrap_or_default();
         let label = ROLE_LABELS.into_iter().find(|key| roles.contains(&self.label(key)));
         label.or(roles.contains(&last).then_some("the name of the StatefulSet"))
     }
 
-    /// Reads a number from a setting, or else uses the default. Also returns a fact that records
-    /// whether the number was read, assumed or unknown.
+    /// Reads a number from a setting with one of these names, or else uses the default. Also
+    /// returns a fact that records whether the number was read, assumed or unknown. `text` words
+    /// that fact.
     pub(super) fn number(
         &self,
         names: &[&str],
@@ -219,7 +223,8 @@ impl<'a> Server<'a> {
         }
     }
 
-    /// Adds a dependency on another database to `need`, if one of these settings has its address.
+    /// Adds a dependency on another database to `need`, if one of these settings has its address
+    /// and that is not localhost. `what` names the other database in reports, such as `ZooKeeper`.
     pub(super) fn with_backend(&self, mut need: Need, names: &[&str], what: &str) -> Need {
         let Some(setting) = self.setting(names) else { return need };
         let host = Address::parse(setting.value).host;
@@ -243,8 +248,8 @@ impl<'a> Server<'a> {
         need.with(Fact::read("copies of the same data are in different racks", setting.name))
     }
 
-    /// Returns the requirement of a proxy or pooler through which clients connect. `address` is the
-    /// setting with the address of the database behind it.
+    /// Returns a requirement called `name` that one pod of a proxy or pooler is up, because clients
+    /// connect through it. `address` is the setting with the address of the database behind it.
     pub(super) fn entry_point(&self, name: &str, address: Option<Setting<'_>>) -> Need {
         let mut need = Need::further(name, Rule::Promotion, "Clients need one of these pods.");
         need.terms.applies = Applies::BeforeDatabase;

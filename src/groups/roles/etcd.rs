@@ -9,8 +9,8 @@ use crate::groups::engines::NO_LEARNER;
 use crate::groups::terms::Counting;
 
 /// The shell script that gives etcdctl the server's address and certificates, from the server's
-/// variables or flags. `ETCD_ROOT_PASSWORD` comes from the Bitnami chart. Without a CA, the server
-/// cannot be verified, so etcdctl then connects only to localhost.
+/// variables or flags. `ETCD_ROOT_PASSWORD` comes from the Bitnami chart. If the server uses HTTPS
+/// and no CA is known, it cannot be verified, so etcdctl then connects only to localhost.
 const CLIENT: &str = r#"
 set -f
 flag() {

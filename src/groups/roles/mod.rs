@@ -1,5 +1,5 @@
 //! The roles that databases have reported. Each engine has a file with its questions and their
-//! parsers. A database has roles only if all its members with a node have answered, and agree.
+//! parsers. A question yields roles only if all the pods that were asked have answered, and agree.
 //!
 //! A database is reported as confirmed only if its answers show that a failover would work. So the
 //! parsers list the flags, states and roles that are known to be harmless. Any other value excludes
@@ -34,8 +34,8 @@ const QUESTIONS: [&Question; 6] =
 /// The most characters of a database's answer that an error message quotes.
 const QUOTED_MAX: usize = 200;
 
-/// The start of each script. It sets a time limit, so that a hanging server does not leave a client
-/// process behind in its pod.
+/// The start of each script. If the image has the `timeout` command, it limits the client to 20
+/// seconds, so that a hanging server does not leave a client process behind in its pod.
 const PRELUDE: &str = r#"
 limit=$(command -v timeout) && limit="$limit 20"
 failed() { case $? in 124 | 143) echo "its server has not answered within 20 s" >&2; esac; exit 9; }
@@ -61,7 +61,8 @@ pub(crate) struct Question {
 }
 
 /// Takes the answers, and the names of the pending pods. Returns a role for each answer, in the
-/// same order. Roles for the pending pods may follow.
+/// same order. Roles for the pending pods may follow. A replica cluster of CloudNativePG has no
+/// roles. An error says why the roles are unknown.
 type Read = fn(&[Said<'_>], &[&str]) -> Result<Vec<Role>, String>;
 
 /// The output of the client in one pod.
@@ -119,13 +120,14 @@ impl Question {
         PRELUDE.to_owned() + &self.script.concat()
     }
 
-    /// Whether the answers can confirm assumptions about the database's rule. If not, they only
-    /// show which pod is the primary.
+    /// Whether the answers can confirm assumptions about the database's main rule. Those of plain
+    /// Redis replication and CloudNativePG cannot, although they show the primary and its replicas.
     pub fn settles_assumptions(&self) -> bool {
         ![REDIS_REPLICATION.name, CLOUDNATIVE_PG.name].contains(&self.name)
     }
 
-    /// Parses the answers into one role for each pod. Pending pods must come last in `answers`.
+    /// Parses the answers into the roles of their pods, in the same order. Pending pods must come
+    /// last in `answers`, because they may get no role. An error says why the roles are unknown.
     fn roles(&self, answers: &[&Answer]) -> Result<Vec<Role>, String> {
         let mut said = Vec::new();
         let mut pending = Vec::new();

@@ -208,8 +208,9 @@ impl<'a> Cluster<'a> {
         self.link_obstacle(said).or_else(|| self.entries_of(said.pod).find_map(of_entry))
     }
 
-    /// In quorum mode, fails if a quorum standby is down or excluded by a tag. Such a standby does
-    /// not vote, and another standby may need its vote to be promoted.
+    /// In quorum mode, fails if a quorum standby does not receive the leader's writes, or is
+    /// excluded by a tag. Such a standby does not vote, and another standby may need its vote to be
+    /// promoted.
     fn check_quorum(&self) -> Result<(), String> {
         let voters = self.replicas().filter(|said| {
             self.settings.mode == Mode::Quorum

@@ -91,8 +91,9 @@ impl Member {
         })
     }
 
-    /// Returns a reason if the replica's lag is unknown or above `bytes_max`. Like Patroni, this
-    /// uses the smaller of the receive lag and the replay lag.
+    /// Returns a reason not to promote the replica if its lag is above `bytes_max`, or is listed as
+    /// unknown. Returns None otherwise, also if the entry has no columns for the lag or the LSN.
+    /// Like Patroni, this uses the smaller of the receive lag and the replay lag.
     pub fn lag_obstacle(&self, bytes_max: i64) -> Option<String> {
         let lags = self.columns.iter().filter(|(title, _)| title.contains("Lag"));
         let Some(megabytes) = lags.filter_map(|(_, lag)| lag.as_i64()).min() else {

@@ -214,8 +214,8 @@ pub(super) fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, Stri
     }
     let roles = all.iter().map(|said| {
         let mut role = in_shards.remove(said.pod).unwrap_or_default();
-        // A pod that is in no shard joins the masters' group without a vote, so that it remains a
-        // member of the database.
+        // A pod that is neither a master nor able to replace one joins the masters' group without a
+        // vote, so that it remains a member of the database.
         if role.is_primary || role.needs.is_empty() {
             role.needs.insert(0, Need { voter: role.is_primary, ..majority.clone() });
         }

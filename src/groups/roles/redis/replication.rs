@@ -27,8 +27,9 @@ impl<'a> Address<'a> {
         Some(Self { host: replica.field("master_host")?, port: replica.field("master_port")? })
     }
 
-    /// Whether two addresses certainly differ. A name and an IP address can be the same host, and
-    /// so can a short name and a full one, so these do not count as different.
+    /// Whether two addresses certainly differ, in their port or their host. A name and an IP
+    /// address can be the same host, and so can a short name and a full one, so such hosts count as
+    /// equal.
     pub fn differs_from(self, other: Self) -> bool {
         let hosts_differ = match (self.host.parse::<IpAddr>(), other.host.parse::<IpAddr>()) {
             (Ok(own), Ok(other)) => own != other,
@@ -94,7 +95,8 @@ impl<'a> Family<'a> {
     }
 
     /// Fails if a failover is in progress, or if the master and its replicas contradict each other.
-    /// No single replica can be excluded instead, because the master knows them only by address.
+    /// The master knows its replicas only by address, so a contradiction cannot be traced to one
+    /// pod.
     pub fn check(&self) -> Result<(), String> {
         for said in self.servers() {
             let state = said.field("master_failover_state");
@@ -123,7 +125,8 @@ impl<'a> Family<'a> {
     }
 
     /// Returns how many replicas a write needs: the largest `min-replicas-to-write` of all servers,
-    /// because any of them can become the master.
+    /// because any of them can become the master. Fails if a server does not show its number, or if
+    /// the master counts too few replicas as good.
     pub fn confirming(&self) -> Result<u32, String> {
         let mut most = 0;
         // `INFO` has this field only if `min-replicas-to-write` is set on the server.
@@ -157,8 +160,8 @@ impl<'a> Family<'a> {
     }
 }
 
-/// Whether the replica's priority is above 0. Sentinel never promotes a replica with priority 0,
-/// whereas a Redis Cluster ignores the priority.
+/// Whether the replica's priority is above 0, or is not shown. Sentinel never promotes a replica
+/// with priority 0, whereas a Redis Cluster ignores the priority.
 pub(super) fn has_priority(replica: &Said<'_>) -> bool {
     let mut priorities =
         ["slave_priority", "replica_priority"].into_iter().filter_map(|key| replica.field(key));
@@ -166,7 +169,8 @@ pub(super) fn has_priority(replica: &Said<'_>) -> bool {
 }
 
 /// Returns how many of the master's replicas are online and do not lag, from lines like
-/// `slave0:ip=10.0.0.1,port=6379,state=online,offset=28,lag=0`.
+/// `slave0:ip=10.0.0.1,port=6379,state=online,offset=28,lag=0`. Returns None if the answer lacks
+/// the field `connected_slaves`.
 fn online_replicas(master: &Said<'_>) -> Option<usize> {
     let connected: usize = master.field("connected_slaves")?.parse().unwrap_or(0);
     let lines = master.text.lines().filter_map(|line| line.strip_prefix("slave")?.split_once(':'));
