@@ -31,7 +31,8 @@ pub(crate) fn crowded_members<'g>(
 }
 
 /// Whether moving the pod to node `to` makes one of its groups less exposed to failures, and none
-/// more. Each such move lowers the exposure, so moves cannot go round in circles.
+/// more. Each such move lowers the exposure, so moves cannot go round in circles. The result is
+/// also false if the node is not a possible target, or if the move piles up members in one domain.
 pub(crate) fn is_better(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -63,8 +64,9 @@ pub(crate) fn better_places(
     better
 }
 
-/// Returns the working nodes on which a pending member would not exceed the limit of members in any
-/// failure domain.
+/// Returns the working nodes, among those eligible for the group, on which a pending member would
+/// not exceed the limit of members in any failure domain. Levels at which no placement helps are
+/// ignored.
 pub(crate) fn places_for(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -77,8 +79,9 @@ pub(crate) fn places_for(
     places
 }
 
-/// Splits the possible target nodes of a member into sets whose nodes have the same effect on its
-/// groups. Returns each set with the state of these groups after the move.
+/// Splits the possible targets among `nodes` into sets whose nodes have the same effect on the
+/// pod's `groups`. Returns each set with the state of these groups after the move. Sets on which
+/// the move would pile up members in one domain are left out: see [`piles_up`].
 pub(super) fn outcomes<'a>(
     view: &View<'a>,
     domains: &FailureDomains,

@@ -48,7 +48,7 @@ impl Leases {
         }
     }
 
-    /// A node that has not renewed its Lease since it was first read.
+    /// Returns a node that has not yet been seen to renew its Lease, or None if all nodes have.
     pub(super) fn silent(&self) -> Option<&Str> {
         self.0.iter().find(|(_, lease)| !lease.is_renewed).map(|(node, _)| node)
     }

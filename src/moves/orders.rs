@@ -33,8 +33,8 @@ pub(super) fn is_not_paused(
     is_patroni.then(|| in_pod(pod, &PATRONI_SHELL, vec!["-c".into(), IS_NOT_PAUSED.into()]))
 }
 
-/// Asks CloudNativePG for a switchover. It fails if the operator is busy with the cluster, or if
-/// the primary has changed.
+/// Returns the command that asks CloudNativePG for a switchover from the pod `old` to `new`. The
+/// command fails if the operator is busy with the cluster, or if `old` is no longer the primary.
 pub(super) fn promote_instance(cluster: &PodKey, old: &str, new: &str) -> Command {
     let on =
         |op, field, value| json!({"op": op, "path": format!("/status/{field}"), "value": value});

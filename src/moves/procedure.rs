@@ -197,7 +197,8 @@ impl Procedure<'_> {
         with_warning(self.action(), risks.as_deref())
     }
 
-    /// Describes the risks of the move, except those that [`Self::cost`] already mentions.
+    /// Describes the risks of the move, except those that [`Self::cost`] already mentions. Returns
+    /// None if there are no others.
     fn risks(&self) -> Option<String> {
         let has_claims = self.member.pod.has_claims();
         let mut risks = self.planned.restrictions.clone();
@@ -322,8 +323,8 @@ impl Procedure<'_> {
     }
 
     /// Returns a command that fails if Patroni is paused, because it would not clone a new replica
-    /// then. A rebuild with `--apply --ask` needs no such command, because Patroni is asked just
-    /// before.
+    /// then. Returns None unless the member gives up its volumes and another voter that is up runs
+    /// Patroni. A rebuild with `--apply --ask` gets None too, because Patroni is asked just before.
     fn pause_check(&self) -> Option<Command> {
         let other = &self.granted().and(self.others().next())?.pod;
         let is_asked = self.view.snapshot().groups().has_answered(&other.key);
@@ -402,8 +403,10 @@ impl Procedure<'_> {
         step
     }
 
-    /// Returns the step that waits for the new pod to reach a condition. If the pod's name is not
-    /// known, the step waits until all members are ready.
+    /// Returns the step that waits for the new pod to reach `condition`, which `state` puts in
+    /// words. If the new pod has another name, the step runs the preset's wait command, or else
+    /// waits until all pods of the ReplicaSet are ready. If neither is possible, a person has to
+    /// wait.
     fn wait(&self, state: &str, condition: &str) -> Step {
         let pod = &self.member.pod;
         let step = Step::wait(format!("wait until the new pod {state}"));
@@ -439,7 +442,8 @@ impl Procedure<'_> {
         (!step.commands.is_empty()).then_some(step)
     }
 
-    /// The commands that fail unless each member has caught up.
+    /// Returns the commands that fail unless each of these members has caught up. The list is empty
+    /// if the move needs no new volumes, or if the preset has no such command.
     fn proof<'m>(&self, members: impl Iterator<Item = &'m Member>) -> Vec<Command> {
         let proof = self.replacement().and_then(|procedure| procedure.caught_up.as_ref());
         let Some(line) = proof.and_then(|proof| proof.command.as_ref()) else { return Vec::new() };

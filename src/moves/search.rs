@@ -20,8 +20,9 @@ use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 /// How many moves a plan may have beyond the theoretical minimum, if no shorter plan is possible.
 const DETOUR_MAX: u32 = 2;
 
-/// Limits how often the search looks for target nodes for a member. The limit is divided by the
-/// number of nodes, because each try takes longer in a larger cluster.
+/// Limits how often the search for one plan looks for the target nodes of a member. The limit is
+/// `TRIES_MAX` divided by the number of nodes, because each try takes longer in a larger cluster,
+/// but at least `TRIES_MIN`.
 const TRIES_MAX: usize = 20_000;
 const TRIES_MIN: usize = 20;
 
@@ -36,7 +37,8 @@ const UNSTEERED_MAX: usize = 32;
 /// The information about members that the caller provides to the search.
 pub(crate) trait Members {
     /// Returns the pending pod that a controller would create to replace a member, and the cluster
-    /// as it would be then. `view` is the cluster without the member.
+    /// as it would be then. Returns None if no controller would create one. The parameter `view` is
+    /// the cluster without the member.
     fn successor<'v>(
         &self,
         view: View<'v>,
@@ -199,8 +201,9 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Returns the fewest moves after which no domain is crowded, in reverse order. If no such plan
-    /// is found, it repeatedly takes the best single move instead.
+    /// Returns the fewest moves, in reverse order, after which a domain is crowded only if that
+    /// cannot be avoided. If no such plan is found, it repeatedly takes the best single move
+    /// instead.
     fn plan(&mut self) -> Vec<Choice> {
         self.tries_left = (TRIES_MAX / self.start.nodes().present().len().max(1)).max(TRIES_MIN);
         let moves_min = self.outlook().moves_min;
@@ -214,7 +217,8 @@ impl<'a> Search<'a> {
         self.downhill()
     }
 
-    /// Returns a plan of at most `moves` moves that leaves no domain crowded, if one is found.
+    /// Returns a plan of at most `moves` moves, in reverse order, that ends all avoidable crowding.
+    /// Returns None if none is found. `new_volumes` allows moves that give a member new volumes.
     fn within(&mut self, moves: u32, new_volumes: bool) -> Option<Vec<Choice>> {
         match self.outlook().moves_min {
             0 => return Some(Vec::new()),
@@ -249,8 +253,10 @@ impl<'a> Search<'a> {
         plan
     }
 
-    /// Turns a planned step into a move. The scheduler may choose any node that is as good as the
-    /// planned one, unless that changes the number of moves in `rest`, the remainder of the plan.
+    /// Turns a planned step into a move and its target node, or returns None if that fails. The
+    /// scheduler may choose any node that is as good as the planned one, unless that changes the
+    /// number of moves in `rest`, the remainder of the plan. If it chooses another node, `rest` is
+    /// planned anew.
     fn settle(&mut self, step: &Choice, rest: &mut Vec<Choice>) -> Option<(Move, NodeIndex)> {
         let choices = self.choices(&step.member, step.new_volumes);
         let planned = choices.iter().find(|choice| choice.nodes.contains(step.first))?;
@@ -271,9 +277,10 @@ impl<'a> Search<'a> {
         self.route(step, &NodeSet::from_iter([step.first]), false)
     }
 
-    /// Returns the move to the node that the scheduler would select among `wanted`. Unless this is
-    /// the last move, later moves rely on that node. So other nodes are closed to keep the member
-    /// on it, or at least in its failure domain.
+    /// Returns the move to the node that the scheduler would select among `wanted`, and that node.
+    /// Returns None if the member may not move, or cannot be steered there. Unless this is the last
+    /// move, later moves rely on that node. So, if possible, other nodes are closed to keep the
+    /// member on it, or at least in its failure domain.
     fn route(&self, step: &Choice, wanted: &NodeSet, is_last: bool) -> Option<(Move, NodeIndex)> {
         let Choice { member: Candidate { pod, node: from, .. }, new_volumes, .. } = step;
         let (successor, view) = self.successor(pod, *new_volumes)?;

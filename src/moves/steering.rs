@@ -7,7 +7,8 @@ use crate::framework::choice::{best, favourites};
 use crate::safety::obeys_closing;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
-/// The most nodes that are closed to steer one pod. Closing more would disturb other workloads.
+/// The most nodes that are closed to steer one pod, besides those that can reach its old volumes.
+/// Closing more would disturb other workloads.
 const CLOSED_MAX: usize = 10;
 
 /// The schedulers of the cluster.
@@ -27,7 +28,8 @@ pub(crate) struct Destination {
 }
 
 impl<'a> Schedulers<'a> {
-    /// Returns the scheduler that will place the pod, according to its `schedulerName`.
+    /// Returns the profile of Quorate that the pod's `schedulerName` names. For any other name,
+    /// returns the model of kube-scheduler.
     pub(crate) fn of(&self, pod: &PodInfo) -> &'a Framework {
         self.profile_of(pod).unwrap_or(self.kube_scheduler)
     }
@@ -36,7 +38,8 @@ impl<'a> Schedulers<'a> {
         self.profile_of(pod).is_some()
     }
 
-    /// The nodes on which a pod fits, whatever its scheduler prefers.
+    /// Returns the nodes that pass kube-scheduler's filters for a pod, whichever scheduler places
+    /// it.
     pub(crate) fn feasible(&self, pod: &PodInfo, view: &View<'_>) -> NodeSet {
         self.kube_scheduler.filter(pod, view).unwrap_or_default().feasible.into_iter().collect()
     }

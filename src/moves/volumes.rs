@@ -48,8 +48,8 @@ pub(super) fn unknown_room(view: &View<'_>, pod: &PodInfo) -> Option<&'static st
 }
 
 /// Returns the uncordoned nodes on which the member's new pod could start with the old volumes, or
-/// None if there are too many. While these nodes are closed, the new pod stays pending, so no
-/// PodDisruptionBudget can refuse its eviction.
+/// None if there are too many. The set is empty if the member is pending. While these nodes are
+/// closed, the new pod stays pending, so no PodDisruptionBudget can refuse its eviction.
 pub(super) fn home_nodes(view: &View<'_>, pod: &PodInfo) -> Option<NodeSet> {
     let volumes: Vec<_> = bound(view, pod).map(|(_, volume)| volume).collect();
     if volumes.is_empty() || pod.node_name.is_empty() {
@@ -64,6 +64,7 @@ pub(super) fn home_nodes(view: &View<'_>, pod: &PodInfo) -> Option<NodeSet> {
 }
 
 /// Returns the step that sets a member's volumes to `Retain`, so that they outlive their claims.
+/// Returns None if `grant` covers no volumes.
 pub(super) fn retain(grant: &Grant) -> Option<Step> {
     let names: Vec<_> = grant.volumes().collect();
     if names.is_empty() {

@@ -32,7 +32,8 @@ use crate::snapshot::{Member, PodInfo, View};
 const PREPARING_MAX: Duration = Duration::from_secs(45);
 /// How long the pods that are evicted to make room on the target may take to leave.
 const MAKING_ROOM_MAX: Duration = Duration::from_secs(10 * 60);
-/// After this time, the Move's status message names a displaced pod that has not left yet.
+/// If a pod that was evicted to make room is still on the target this long after the phase began,
+/// the Move's status message reports the delay.
 const DISPLACED_SLOW_AFTER: Duration = Duration::from_secs(60);
 /// How long a member may take to be ready again.
 const RETURNING_MAX: Duration = Duration::from_secs(60 * 60);
@@ -108,6 +109,7 @@ pub(crate) trait Caller {
     fn check(&self, object: &api::Move, next: &Next) -> Result<(), String>;
 
     /// Returns since when room has been held for the member, or None if a hold is not in place yet.
+    /// The default is for callers without holds. It returns a time long ago, so that nothing waits.
     fn held_since(&self, _object: &api::Move) -> Option<Instant> {
         Some(Instant::default())
     }
@@ -218,7 +220,8 @@ impl Executor {
         }
     }
 
-    /// Takes the next step of the move. Returns when to call again if no event arrives before.
+    /// Takes the next step of the move. Returns when to call again if no event arrives before, or
+    /// None if the move has ended or only waits for an event.
     pub(crate) fn advance(&mut self, seen: &Observed<'_>, caller: &dyn Caller) -> Option<Instant> {
         if let Method::Roles(change) = self.method.clone() {
             self.change_roles(&change, seen, caller);
@@ -357,8 +360,9 @@ impl Executor {
         Ok(None)
     }
 
-    /// Names a displaced pod in the Move's status if it is slow to leave. Returns the time from
-    /// which it counts as slow.
+    /// Reports in the Move's status that a pod which was evicted to make room is slow to leave. The
+    /// message names the pod only if it is in the Move's namespace. Returns the time from which the
+    /// pod counts as slow, or None if all such pods are gone.
     fn report_slow_pod(&mut self, seen: &Observed<'_>) -> Option<Instant> {
         let slow_at = self.since.plus(DISPLACED_SLOW_AFTER);
         let pod = self.still_displaced(seen)?;
@@ -406,7 +410,8 @@ impl Executor {
         }
     }
 
-    /// Whether the target and the nodes of all members have renewed their Leases in this phase.
+    /// Whether the target and the nodes of all voters have renewed their Leases in this phase. Also
+    /// requests the reads of these Leases that are due.
     fn prove_alive(&mut self, seen: &Observed<'_>, database: &[GroupStanding<'_>]) -> bool {
         let hosts = voters(database).map(|member| seen.view.nodes().name(member.node));
         let nodes = hosts.chain([&self.object.spec.to]).cloned().collect();

@@ -60,8 +60,9 @@ pub(crate) fn is_back(
         && voters(&database).all(|member| Health::of(view, &member.pod, member.node).is_ready())
 }
 
-/// Whether a move blocks its target node, because its member has not yet started successfully
-/// there. Until then, no other running member is moved to that node.
+/// Whether a move keeps other running members from being moved to its target node. It does so while
+/// it is active, and after it has failed if a voter of its database is down on that node. The move
+/// of a pending member never does.
 pub(crate) fn occupies_target(
     object: &api::Move,
     view: &View<'_>,
