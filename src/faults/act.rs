@@ -26,18 +26,19 @@ pub enum Act {
     Finish(PodKey),
     /// The other scheduler looks for a node for one of its pods.
     RivalBinds(PodKey),
-    /// The other scheduler gets a new pod that needs the room of this member on this node.
+    /// A pod of the other scheduler is created that fits on this node, but not together with this
+    /// pending member.
     RivalCovets(PodKey, Str),
     RivalLands(Box<RivalBinding>),
-    /// Somebody edits a field of a pod that is irrelevant for scheduling, repeatedly
-    /// until this time.
+    /// Somebody edits an annotation of a pod again and again, until this time. The annotation does
+    /// not matter for scheduling.
     Edit(PodKey, Instant),
     /// The node's kubelet rejects a pod, regardless of the pod's requests.
     Reject(PodKey),
     /// A node is changed at random, for example tainted or shrunk, or is deleted.
     Flap(PodKey),
     Restore(Box<api::Node>),
-    /// The pods of this deleted node are removed.
+    /// The pods of this deleted node are removed, unless the node exists again.
     Collect(PodKey),
     Strike(Fault),
     /// The API servers drop their history of writes, so no watch can resume from an older version.

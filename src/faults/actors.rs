@@ -136,7 +136,8 @@ impl World<'_> {
         });
     }
 
-    /// Deletes a pod, and creates a new pending pod with the same name.
+    /// Deletes a pod, and creates a new pending pod with the same name. If `gated` is set, the new
+    /// pod has a scheduling gate for up to 30 s.
     pub(super) fn recreate(&mut self, key: &PodKey, gated: bool) {
         let Some(mut pod) = self.pod(key).cloned() else { return };
         self.remove(Kind::Pod, key);
@@ -167,7 +168,7 @@ impl World<'_> {
         }
         let uid = pod.metadata.uid.to_string();
         let strain = self.plan.strain.filter(|_| !self.healed && self.is_member(pod));
-        // A finalizer may keep a pod that never ran.
+        // Three in ten pods without a node stay for a while too, as if they had a finalizer.
         let waits = !pod.spec.node_name.is_empty() || self.dice.others.permille(300);
         if !waits {
             return self.remove(Kind::Pod, key);
@@ -249,7 +250,7 @@ impl World<'_> {
         self.replace_node(&node, next);
     }
 
-    /// Changes a node, or deletes it if there is no `next` state.
+    /// Replaces a node with `next`, or deletes it if `next` is None. May schedule its restoration.
     pub(super) fn replace_node(&mut self, node: &api::Node, next: Option<api::Node>) {
         let key = &node.key();
         let dice = &mut self.dice.faults[Fault::NodeFlap as usize];

@@ -26,7 +26,8 @@ const ADMITTED_PERMILLE: u64 = 500;
 const EDIT_MS: (u64, u64) = (20, 200);
 
 impl World<'_> {
-    /// Passes a call to the webhook. Returns true if the webhook rejects or delays the call.
+    /// Passes a call about the pod `key` to the tenant's webhook, if one applies. Returns true if
+    /// the webhook rejects or delays the call, so that the caller must not carry it out now.
     pub(super) fn is_kept_by_webhook(&mut self, call: &CallInFlight, key: &PodKey) -> bool {
         let id = (call.who, call.id);
         match self.verdicts.get(&id).copied().unwrap_or(call.admission) {
@@ -62,9 +63,11 @@ impl World<'_> {
         let pod = self.pod(key);
         let is_full = pod.is_some_and(tenant::is_full);
         match rule(op, pod) {
-            // A real API server answers 403. The daemon treats that as if the pod were gone.
+            // For a binding in a terminating namespace, a real API server answers 403. The daemon
+            // treats that as if the pod were gone, so the model answers 404.
             _ if self.binds_in_deleted_namespace(op) => Ruling::Refused(404),
-            // Each renewal writes a new time. The shared `rule` does not model that time.
+            // Each renewal of a hold writes the current time to an annotation. `rule` does not
+            // model that annotation, so it is set here.
             Ruling::Unchanged if matches!(op, Op::Repair(RepairOp::RenewHold { .. })) => {
                 let mut hold = pod.cloned().unwrap_or_default();
                 hold.metadata.annotations.insert(RENEWED.into(), self.now.0.to_string().into());
@@ -92,7 +95,8 @@ impl World<'_> {
         matches!(op, Op::Bind { pod, .. } if self.history.is_terminating(&pod.namespace))
     }
 
-    /// Changes an irrelevant annotation of a pod, and schedules the next such edit.
+    /// Changes an annotation of a pod that does not matter for scheduling, and schedules the next
+    /// such edit. The edits stop at `until`, or when the faults end.
     pub(super) fn edit(&mut self, key: PodKey, until: Instant) {
         if self.healed || self.now >= until || self.pod(&key).is_none() {
             return;
@@ -117,8 +121,7 @@ impl World<'_> {
         let webhook = self.plan.webhook.filter(|_| !self.healed)?;
         let concerned = match op {
             Op::Bind { .. } => true,
-            // A write that fails for another reason, or changes nothing, does not
-            // reach the webhook.
+            // Only some webhooks see the other calls, and only if a call would change the pod.
             _ => webhook.sees_status && matches!(rule(op, self.pod(key)), Ruling::Changed(_)),
         };
         (concerned && &*key.namespace == tenant::NAMESPACE).then_some(webhook)

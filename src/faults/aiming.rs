@@ -18,11 +18,11 @@ use crate::api::phase::PhaseName;
 use crate::api::{self, Kind, Object as _};
 use crate::model::{Instant, PodKey, Str};
 
-/// Of a thousand pods that enter a phase, how many are disturbed. Each run disturbs only one pod
-/// for each phase.
+/// Of a thousand pods that enter a phase, how many are disturbed, until the run has disturbed one
+/// pod in that phase. Gated pods that have a hold are always disturbed.
 const AIMED_PERMILLE: u64 = 400;
-/// How often in a thousand the deletion of the pod's namespace is among the possible disturbances.
-/// It is rare, because a run has little left to test without its namespace.
+/// Of a thousand draws of a disturbance, how many have the deletion of the pod's namespace among
+/// their choices. It is kept rare, because a run has little left to test without its namespace.
 const NAMESPACE_PERMILLE: u64 = 300;
 /// How long a finalizer keeps a pod, and how long the namespace controller waits, in milliseconds.
 const FINALIZER_MS: (u64, u64) = (10_000, 200_000);

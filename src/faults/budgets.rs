@@ -26,9 +26,9 @@ impl World<'_> {
         }
     }
 
-    /// Whether the budget of a pod allows its eviction. An eviction that uses up an allowed
-    /// disruption is subtracted at once. The budget's status can be a few seconds old, as in
-    /// a real cluster.
+    /// Returns whether the PodDisruptionBudget of a pod, if it has one, allows its eviction. If the
+    /// eviction uses up an allowed disruption, this lowers `disruptionsAllowed` at once. The
+    /// budget's status can be a few seconds old, as in a real cluster.
     pub(super) fn take_from_budget(&mut self, key: &PodKey) -> bool {
         let Some(pod) = self.pod(key) else { return true };
         let Some(budget) = self.budget_of(pod) else { return true };

@@ -76,9 +76,10 @@ pub struct Violation {
     pub seed: u64,
     pub invariant: &'static str,
     pub text: String,
-    /// The smallest set of faults that was found to break the promise.
+    /// The smallest set of faults that was found to break the promise. If the run was not shrunk,
+    /// these are all faults of the seed.
     pub faults: Vec<&'static str>,
-    /// How many pods the smallest run has.
+    /// How many pods the plan of the smallest run has. Zero if the run was not shrunk.
     pub pods: usize,
     /// The command that reproduces the violation.
     pub command: String,
@@ -88,7 +89,7 @@ pub struct Violation {
 /// How to run a campaign.
 #[derive(Clone, Copy)]
 pub(crate) struct CampaignMode {
-    /// Whether the clusters have databases, and Quorate runs with repair.
+    /// Whether Quorate runs with repair. All clusters then have databases.
     pub repair: bool,
     /// Whether to search for a smaller run that breaks the same promise.
     pub shrink: bool,

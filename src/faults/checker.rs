@@ -28,6 +28,7 @@
 //! | S24 | no placeholder can run, and an anchor keeps only a node that its member asked for |
 //! | S25 | the other scheduler strands no member on a volume that Quorate has ordered |
 //! | S26 | a pod goes only to a node that the extender's latest answer accepts |
+//! | S27 | the scheduler's tables have no entry for a pod that is gone, or that its phase forbids |
 //! | T1 | a tenant whose pods make trouble delays nobody else |
 //! | L1 | once faults end, every pod that fits somewhere is bound, if need be after evictions |
 //! | L2 | each pod that is pending in the API server is in the queue |
@@ -38,6 +39,11 @@
 //! | L7 | once faults end, every move ends |
 //! | L8 | once faults end, every easy repair is made |
 //! | L9 | once faults end, no hold is left |
+//! | R2 | the same seed gives the same run |
+//! | R3 | a second scheduler that replays a process's events from JSON gives the same effects |
+//!
+//! Some promises are checked outside this module. For example, `run.rs` reports S27 and R3,
+//! `campaign.rs` reports R2, and `quiet.rs` checks L1 to L6.
 
 mod delays;
 mod easy_repairs;
@@ -74,9 +80,9 @@ use rustc_hash::FxHashMap;
 const STALE_AFTER: Duration = Duration::from_secs(90);
 /// Extra time beyond `STALE_AFTER` for a decision that is in progress when the view becomes stale.
 const STALE_GRACE: Duration = Duration::from_secs(4);
-/// The longest wait after a 429 response, even if its `Retry-After` asks for more.
+/// The longest wait that the checker demands after a 429 response, even if `Retry-After` is longer.
 const PATIENCE_MAX: Duration = Duration::from_secs(60);
-/// The wait after a 429 response that has no `Retry-After`.
+/// The wait that the checker demands after a 429 response without `Retry-After`.
 const PATIENCE_DEFAULT: Duration = Duration::from_secs(1);
 
 /// A promise that was broken.
@@ -123,7 +129,7 @@ pub struct Checker {
 /// What a process can know about whether it still holds the lease.
 #[derive(Debug, Default)]
 struct LeaseKnowledge {
-    /// The last write of the lease: its number, and when it was sent.
+    /// The number of the process's last call that writes the lease, and when it was sent.
     write: Option<(u64, Instant)>,
     /// When the process sent the last write of the lease whose success was confirmed to it.
     renewed: Option<Instant>,
@@ -147,7 +153,7 @@ struct Post {
     landed: bool,
     /// The uids of the pods that the process knew to be on the node, or on their way to it.
     known: BTreeSet<Str>,
-    /// The node as the process knew it when it decided.
+    /// The node as the process knew it when it decided. None if the process did not know the node.
     seen: Option<Arc<api::Node>>,
     /// The uids of the pod's claims, as the process knew them when it decided.
     claims: BTreeSet<Str>,
@@ -169,12 +175,12 @@ impl Checker {
         self.latest.retain(|(other, _), _| *other != process);
         self.expected.retain(|(other, _), _| *other != process);
         self.chosen.remove(&process);
-        // The previous process will never send the calls that it has not sent yet.
+        // The process that ran before the restart will never send its unsent calls.
         let all: Vec<_> =
             self.wanted.keys().filter(|(other, _)| *other == process).copied().collect();
         all.into_iter().for_each(|(_, id)| self.stays(process, id));
         self.unanswered.retain(|(other, _), _| *other != process);
-        // The calls that the previous process has sent have arrived by now, or are lost.
+        // The calls that were sent before the restart have arrived by now, or are lost.
         let left = self.posts.iter_mut().filter(|post| post.process == process);
         left.for_each(|post| post.copies = 0);
         self.preemption.restarts(process);
@@ -183,8 +189,8 @@ impl Checker {
         self.candidates.remove(&process);
     }
 
-    /// Checks a call that the scheduler has just decided on. From now on, a binding takes
-    /// room on its node.
+    /// Checks a call that the scheduler has just decided on. If the call is a binding, its pod
+    /// takes room on the node from now on.
     pub fn wants(&mut self, sent: Wanted<'_>, history: &History) {
         let (uid, key) = match &sent.effect.op {
             Op::Bind { pod, uid, .. } => (uid.clone(), pod),
@@ -229,7 +235,8 @@ impl Checker {
         self.remember(sent, uid, history);
     }
 
-    /// Checks a call when its process sends it. Returns the id of the binding, if the call is one.
+    /// S6: checks that a call is sent before its deadline and, unless it only reads a pod, while
+    /// its process holds the lease. Returns the id of the binding, if the call is one.
     pub fn leaves(&mut self, sent: Wanted<'_>) -> Option<PostId> {
         if sent.now > sent.effect.not_after {
             self.report("S6", format!("sent after its time: {:?}", sent.effect.op), &[]);
@@ -274,8 +281,8 @@ impl Checker {
         self.arrived(post, false);
     }
 
-    /// Records that one copy of a binding has arrived or is lost. `landed` says whether it
-    /// bound the pod.
+    /// Records that one copy of a binding has arrived or is lost. `landed` says whether that copy
+    /// bound the pod. `post` is None for a call that is not a binding, and then nothing happens.
     pub fn arrived(&mut self, post: Option<PostId>, landed: bool) {
         if let Some(post) = post.and_then(|PostId(at)| self.posts.get_mut(at)) {
             post.copies = post.copies.saturating_sub(1);
@@ -309,7 +316,8 @@ impl Checker {
         }
     }
 
-    /// When the wait of a process after a 429 response ends, on the clock of that process.
+    /// When the wait of a process after a 429 response ends, on the clock of that process. Returns
+    /// None if none of its bindings has got such a response.
     pub fn patience_until(&self, process: usize) -> Option<Instant> {
         self.patience.get(&process).map(|(until, _)| *until)
     }
@@ -380,8 +388,8 @@ impl Checker {
         }
     }
 
-    /// S5: checks that Quorate writes only to its own pods, and binds only pods that
-    /// wait for a node.
+    /// S5: checks that a call writes only to a pod that names Quorate as its scheduler. If the call
+    /// is a binding (`bind`), the pod must also exist and wait for a node.
     fn check_scope(&mut self, process: usize, key: &PodKey, uid: &Str, bind: bool) {
         let pod = self.mirrors.get(&process).and_then(|mirror| mirror.pods.get(key));
         let wrong = match pod.filter(|pod| pod.metadata.uid == *uid) {
@@ -441,8 +449,9 @@ impl Checker {
         self.wanted.insert((sent.process, sent.effect.id), post);
     }
 
-    /// Whether the process has sent a binding of this version of a nominated pod to another node.
-    /// The process then cannot know that somebody else binds the pod to the nominated node.
+    /// Whether the latest binding that the process has decided for this version of the pod names
+    /// another node than `placed.node`. If somebody else then binds the pod to `placed.node`, for
+    /// example because it was nominated there, the process cannot know that.
     fn is_sent_elsewhere(&self, process: usize, placed: &PodOnNode<'_>) -> bool {
         let meta = &placed.pod.metadata;
         let latest = self.latest.get(&(process, meta.uid.clone()));
@@ -471,9 +480,13 @@ impl Checker {
         }
     }
 
-    /// The pods that a process must count on nodes, except the pod with the uid `but`: those that
-    /// it has seen on nodes, and those for which it has decided a binding. Pods that have a hold or
-    /// a nomination are included as doubtful, which means that the process may count them or not.
+    /// Returns the pods that a process knows to be on nodes or on their way there. `but` is the uid
+    /// of the pending pod that is being placed, which is left out.
+    ///
+    /// The process must count a pod that it has seen on a node, and a pod whose binding can still
+    /// succeed or has put it on the node. Other pods are marked as doubtful, so the process may
+    /// count them or not: those whose binding has failed or that have since gone or finished, and
+    /// those that only have a chosen node, a hold or a nomination.
     fn placed<'a>(
         &'a self,
         process: usize,
@@ -511,9 +524,9 @@ impl Checker {
         shown.chain(sent).chain(expected).collect()
     }
 
-    /// Checks the volumes and the room of a pod when a binding by Quorate is carried out.
-    /// The node may be overcommitted only by changes that the process could not know when it
-    /// sent the binding.
+    /// Checks the volumes and the room of a pod when the API server carries out the binding
+    /// `self.posts[at]`. The node may be overcommitted only by changes that the process could not
+    /// know when it decided on that binding.
     fn check_commit(&mut self, at: usize, pod: &api::Pod, history: &History) {
         let Some(post) = self.posts.get(at) else { return };
         let Some(node) = history.nodes.get(&PodKey::new("", post.node.clone())) else {
@@ -526,7 +539,8 @@ impl Checker {
             let about = [post.key.name.clone(), post.node.clone()];
             return self.report("S11", text, &about.each_ref().map(|name| &**name));
         }
-        // While the binding was in flight, the node may have grown, taken more pods, and shrunk.
+        // While the binding was in flight, the node may have grown, taken more pods, and shrunk. So
+        // use the largest size that is known for the node since the decision.
         let later = self.posts.iter().skip(at).filter(|one| one.landed && one.node == post.node);
         let sizes = later.filter_map(|one| one.seen.as_ref()).chain([seen, node]);
         let offered = sizes

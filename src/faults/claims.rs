@@ -41,9 +41,9 @@ impl Stores<'_> {
         })
     }
 
-    /// Like `unready`, but for the moment when the binding arrives. Checks only the claims whose
-    /// uids are in `known`, because the process could not know that a claim has since been
-    /// deleted or recreated.
+    /// Like `unready`, but for the moment when the pod's binding arrives. `known` has the uids of
+    /// the claims that the process knew when it decided. Only those that still exist are checked,
+    /// and they may be terminating, because the process could not know of a later deletion.
     pub fn unready_still(
         &self,
         pod: &api::Pod,
@@ -79,8 +79,8 @@ impl Stores<'_> {
         self.unreached(&claim.spec.volume_name, node)
     }
 
-    /// Why the pod's claims can never be used on the node, even after the controllers and drivers
-    /// have finished their work. Returns None if they can.
+    /// Why the pod's claims cannot be used on the node, even after the controllers and drivers have
+    /// finished their work. Returns None if they can.
     pub fn hopeless(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
         names(pod).find_map(|key| {
             let claim = match self.usable(&key) {
@@ -115,7 +115,8 @@ impl Stores<'_> {
     }
 
     /// Checks a write against S10: a volume belongs to one claim for ever, and has at least the
-    /// requested size. Returns a description of the violation and the name of the object.
+    /// requested size. Returns a description of the violation and the name of the object, or None
+    /// if the write keeps the promise.
     pub fn broken_by(&self, write: &StoredWrite) -> Option<(String, Str)> {
         match (&write.old, &write.new) {
             (_, Some(StoredObject::Claim(claim))) if !claim.spec.volume_name.is_empty() => {
@@ -166,7 +167,8 @@ impl Stores<'_> {
         }
     }
 
-    /// Whether the node has a free disk for the claim, or one that was created for it.
+    /// Whether the node reaches a volume with the class and at least the size of the claim, which
+    /// is either available or reserved for this claim.
     fn has_disk(&self, claim: &api::PersistentVolumeClaim, node: &api::Node) -> bool {
         self.volumes.values().any(|disk| {
             let free = match &disk.spec.claim_ref {
@@ -208,7 +210,7 @@ mod tests {
     use crate::testing::{node, pod};
 
     /// Returns two flags for a pod with the claim `data` and the node `a`: whether the pod must not
-    /// be bound there now, and whether it never can be.
+    /// be bound there now (`unready`), and whether waiting would not help (`hopeless`).
     fn judged(claim: ClaimBuilder, disk: VolumeBuilder) -> (bool, bool) {
         let claim = claim.build();
         let disk = disk.build();

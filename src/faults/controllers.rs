@@ -23,8 +23,8 @@ const HEALED_REACTION_MS: (u64, u64) = (10, 80);
 /// How long a pod takes to become ready, in milliseconds.
 const MEMBER_START_MS: (u64, u64) = (2_000, 40_000);
 const STATELESS_START_MS: (u64, u64) = (500, 5_000);
-/// How long the first member of some databases is not ready at the start, in milliseconds. This
-/// spreads moves over the time of the faults.
+/// How long the first member of some databases is not ready at the start, in milliseconds. A move
+/// waits until all members are up, so this spreads moves over the time of the faults.
 const FIRST_START_MS: (u64, u64) = (5_000, 180_000);
 /// How long a node is not ready, and how long the autoscaler takes for a new one, in milliseconds.
 const OUTAGE_MS: (u64, u64) = (10_000, 90_000);
@@ -85,7 +85,8 @@ impl World<'_> {
         }
     }
 
-    /// Restarts the container of a ready member, which is then not ready for a while.
+    /// Restarts the container of a ready member, which is then not ready for a while. Does nothing
+    /// once the faults have ended.
     pub(super) fn crash(&mut self, key: &PodKey) {
         if !self.healed && self.pod(key).is_some_and(is_ready) {
             self.tell(|| format!("{key} crashes"));
@@ -95,7 +96,8 @@ impl World<'_> {
         }
     }
 
-    /// Schedules the first success of a pod's readiness probe, after a random start-up time.
+    /// Schedules the moment at which a pod's readiness probe succeeds, after a random start-up
+    /// time.
     pub(super) fn will_be_ready(&mut self, key: &PodKey) {
         let Some(pod) = self.pod(key) else { return };
         let uid = pod.metadata.uid.clone();
@@ -212,8 +214,8 @@ impl World<'_> {
         pod
     }
 
-    /// kube-scheduler binds the pending pods of ReplicaSets to any node with room. It respects
-    /// only the nominations of its own pods.
+    /// Simulates kube-scheduler, which binds each of its pending ReplicaSet pods to a random node
+    /// that can take it. It respects only the nominations of its own pods.
     fn schedule_pending(&mut self, workloads: &Workloads) {
         let pending = self.history.pods.values().filter(|pod| {
             pod.spec.node_name.is_empty()
@@ -233,8 +235,8 @@ impl World<'_> {
                 node: &other.status.nominated_node_name,
                 doubtful: false,
             }));
-            // This is the same scheduler as in `rival.rs`, so it counts the bindings
-            // in flight there.
+            // `rival.rs` simulates the same kube-scheduler, so the pods that it is binding there
+            // count on their nodes too.
             let unbound = self.history.pods.values().filter(|own| own.spec.node_name.is_empty());
             scene.placed.extend(unbound.filter_map(|own| {
                 let node = self.rival.assumed.get(&own.metadata.uid)?;
@@ -268,7 +270,8 @@ impl World<'_> {
         self.change(key, |pod| set_ready(pod, true));
     }
 
-    /// A node stops reporting for a while, and its pods are marked as not ready.
+    /// Marks a node as unreachable for a while, and its pods as not ready. Does nothing after the
+    /// faults, or if the node already waits to be restored from another change.
     pub(super) fn fail_node(&mut self, key: &PodKey) {
         let Some(healthy) = self.history.nodes.get(key).cloned() else { return };
         if self.healed || !self.away.insert(key.name.clone()) {
@@ -309,7 +312,8 @@ impl World<'_> {
         }
     }
 
-    /// The autoscaler adds a node in a zone that the placeholder asks for.
+    /// Lets the autoscaler add a node in the zone that a pending placeholder asks for, unless it
+    /// has already added `NEW_NODES_MAX` nodes.
     fn add_node(&mut self, placeholder: &PodKey) {
         let added = self.history.nodes.keys().filter(|key| key.name.starts_with("added")).count();
         let zone = self.pod(placeholder).filter(|pod| pod.spec.node_name.is_empty());

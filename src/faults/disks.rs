@@ -15,7 +15,7 @@ pub const ZONAL: &str = "zonal";
 /// The StorageClass of volumes that a driver takes from the pool of a zone. The driver reports the
 /// free capacity of each pool.
 pub const POOLED: &str = "pooled";
-/// The StorageClass of volumes that all zones reach. Only runs with databases have it.
+/// The StorageClass of volumes that can be used in every zone. Only runs with databases have it.
 pub const NETWORK: &str = "network";
 const POOLS: &str = "pools.example.com";
 /// The highest number of zones in any run.
@@ -44,7 +44,8 @@ pub fn driver() -> api::CsiDriver {
     driver
 }
 
-/// The pools of all zones, in the order of their names.
+/// The storage pools of all zones, in the order of their names. Empty for the half of the seeds
+/// that have no storage.
 pub fn pools(seed: u64) -> Vec<api::CsiStorageCapacity> {
     let mut dice = Dice::new(seed, "pools");
     let zones = 0..if has_storage(seed) { ZONES } else { 0 };
@@ -56,7 +57,8 @@ pub fn pools(seed: u64) -> Vec<api::CsiStorageCapacity> {
     zones.map(pool).collect()
 }
 
-/// The local disks of a cluster, in the order of their names; half of all plans have none.
+/// The local disks of a cluster, up to two for each node, in the order of their names. Empty for
+/// the half of the seeds that have no storage.
 pub fn volumes(seed: u64, nodes: &[api::Node]) -> Vec<api::PersistentVolume> {
     let mut dice = Dice::new(seed, "disks");
     if !has_storage(seed) {
@@ -74,7 +76,8 @@ pub fn volumes(seed: u64, nodes: &[api::Node]) -> Vec<api::PersistentVolume> {
     disks
 }
 
-/// Adds random volumes to some pods. Returns the claims of the added volumes.
+/// If the seed has storage, adds one or two volumes to this pod with a probability of one half.
+/// Returns the claims of the added volumes.
 pub fn claims_of(seed: u64, pod: &mut api::Pod) -> Vec<api::PersistentVolumeClaim> {
     let name = pod.metadata.name.clone();
     let mut dice = Dice::new(seed, &format!("claims {name}"));

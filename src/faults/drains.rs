@@ -18,7 +18,8 @@ use crate::snapshot::{PodInfo, Snapshot};
 const DRAIN_PERMILLE: u64 = 200;
 /// The most writes by which the view of a replica of the eviction guard lags behind.
 const LAG_MAX: u64 = 30;
-/// After this time, the Lease of a dead node is overdue.
+/// How long after a node has died its Lease is overdue, so that its pods no longer count as
+/// working.
 const OVERDUE_AFTER: Duration = Duration::from_secs(13);
 const LIMIT: Limit = Limit::After(Duration::from_secs(60 * 60));
 

@@ -40,7 +40,7 @@ pub enum CallFate {
     Hidden,
     /// The call is answered with an error, and is carried out afterwards.
     AnsweredEarly,
-    /// The call is carried out, but its answer cannot be read.
+    /// The call is carried out. The status of its answer arrives, but the pod in it cannot be read.
     Corrupt,
     /// The call is not carried out. The answer has this HTTP status and this `Retry-After`.
     Refused(u16, Option<Duration>),
@@ -65,8 +65,8 @@ pub enum WorldEvent {
 }
 
 impl WorldEvent {
-    /// The number of the process that handles this event. The event waits while that
-    /// process is paused.
+    /// The number of the process that handles this event, which waits while that process is paused.
+    /// Returns None for an event that no running process handles.
     pub fn seat(&self) -> Option<usize> {
         match self {
             Self::Turn(seat) => Some(*seat),
@@ -98,10 +98,10 @@ pub struct Stream {
     /// The revision up to which the watch has sent all events.
     pub position: u64,
     /// For a streaming list: the revision that the watch cache must reach first, and the time at
-    /// which the list stops waiting.
+    /// which the list stops waiting. None once the list is sent, and for a plain watch.
     pub waits_for: Option<(u64, Instant)>,
     pub ends_at: Instant,
-    /// When the last line arrives at the client. Later lines must not arrive before it.
+    /// When the line that was sent last arrives at the client. Later lines must not overtake it.
     pub last_arrival: Instant,
     /// Whether the watch sends nothing any more, although its connection stays open.
     pub silent: bool,

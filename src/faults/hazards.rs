@@ -14,11 +14,12 @@ use crate::model::{Instant, PodKey, Str};
 use crate::sim::rules::lease_version;
 
 const REVISION: &str = "controller-revision-hash";
-/// The revisions of a template that was changed, and whose pods have not been restarted.
+/// The revisions of a StatefulSet whose template was changed without a restart of its pods.
 const OLD_REVISION: &str = "old";
 const NEW_REVISION: &str = "new";
 
-/// How long a dead node still looks ready, and the longest time from then until it is back.
+/// How long a dead node still looks ready, and the longest time for which it is then marked as not
+/// ready before it recovers.
 const UNNOTICED_FOR: Duration = Duration::from_secs(45);
 const NOTICED_FOR_MAX: Duration = Duration::from_secs(90);
 
@@ -65,7 +66,8 @@ impl TestedDatabase {
         }
     }
 
-    /// Whether only a person may move this member.
+    /// Whether Quorate must leave the move of this member to a person, for example because the
+    /// member would lose its data or would have to be unsealed.
     pub(super) fn needs_person(&self, member: &api::Pod) -> bool {
         self.is_sealed
             || self.has_unknown_copies()
@@ -108,7 +110,8 @@ impl World<'_> {
         }
     }
 
-    /// Whether the containers of a pod do not start on its node, as long as there are faults.
+    /// Whether the pod is a member on the run's broken node, where no member starts until the
+    /// faults end.
     pub(super) fn cannot_start(&self, pod: &api::Pod) -> bool {
         let broken = self.plan.workloads.as_ref().and_then(|all| all.broken_node.as_ref());
         !self.healed && broken == Some(&pod.spec.node_name) && self.is_member(pod)

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::api::{self, Change, Kind, ObjectChange, ObjectMeta};
 use crate::model::PodKey;
 
-/// The kinds whose objects change while a run lasts.
+/// The kinds whose events a fault can delay in a run without repair.
 pub const CHANGING: [Kind; 5] = [
     Kind::Pod,
     Kind::Node,
@@ -66,7 +66,8 @@ pub struct History {
     pub capacities: BTreeMap<PodKey, Arc<api::CsiStorageCapacity>>,
     pub budgets: BTreeMap<PodKey, Arc<api::PodDisruptionBudget>>,
     pub moves: BTreeMap<PodKey, Arc<api::Move>>,
-    /// Classes, drivers and workloads, which never change, and namespaces that are being deleted.
+    /// StorageClasses, CSIDrivers, StatefulSets and ReplicaSets, which do not change once they are
+    /// created, and the namespaces that are being deleted.
     others: BTreeMap<(Kind, PodKey), StoredObject>,
 }
 
@@ -180,7 +181,8 @@ impl History {
         self.log.len() as u64
     }
 
-    /// The pods that have the same controller as this one.
+    /// The pods that have the same controller as `pod`, including `pod` itself if it is stored.
+    /// Empty if `pod` has no controller.
     pub fn siblings<'a>(&'a self, pod: &api::Pod) -> impl Iterator<Item = &'a api::Pod> + use<'a> {
         let owner = pod.metadata.controller().cloned();
         let pods = self.pods.values().map(|pod| &**pod);
@@ -232,7 +234,7 @@ impl History {
         self.log(StoredWrite { revision, by, kind, key, old, new: Some(object) })
     }
 
-    /// Removes an object, if it is there.
+    /// Removes an object, and returns the logged write. Returns None if there is no such object.
     pub fn remove(&mut self, by: Writer, kind: Kind, key: &PodKey) -> Option<&StoredWrite> {
         let old = match kind {
             Kind::Pod => self.pods.remove(key).map(StoredObject::Pod),

@@ -14,20 +14,22 @@ use crate::sim::rules::new_pod;
 
 /// Of a thousand clusters, how many refuse all holds until the faults end.
 const REFUSING_PERMILLE: u64 = 200;
-/// Of a thousand nominations that precede a new volume, how many are followed by the end of
-/// their process.
+/// Of a thousand nominations of a pod with claims or of a hold for a volume, how many are followed
+/// by the end of their process, in a run with crashes.
 const LAST_NOMINATION_PERMILLE: u64 = 30;
-/// How long a hold may remain after the last change of a member. Quorate keeps a member's room
-/// for 15 minutes.
+/// How long a hold may remain after the last change of a Move or of a workload's pod. Quorate keeps
+/// a member's room for 15 minutes.
 const ENDED_WITHIN: Duration = Duration::from_secs(16 * 60);
 const NEXT_LOOK: Duration = Duration::from_secs(20);
 /// The text in a pod's condition that shows that Quorate has stopped preempting for the pod.
 pub(super) const STOPPED: &str = "preemption: stopped";
-/// How long a pod may wait after its preemption has stopped: the pause, and then its next attempt.
+/// How long a pod may stay pending after Quorate has stopped preempting for it. This covers
+/// Quorate's pause in preemption, and the pod's next attempt after that pause.
 pub(super) const PREEMPTS_AGAIN_WITHIN: Duration = Duration::from_secs(37 * 60);
 
 impl World<'_> {
-    /// Whether Quorate lacks the right to create holds.
+    /// Whether the API server refuses to create holds now. Some clusters do so until the faults
+    /// end.
     pub(super) fn refuses_holds(&self) -> bool {
         !self.healed && Dice::new(self.plan.seed, "holds").permille(REFUSING_PERMILLE)
     }

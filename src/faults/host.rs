@@ -24,7 +24,7 @@ use crate::watch::Failure;
 const AUDIT_EVERY: Duration = Duration::from_secs(50);
 
 pub struct ProcessHost {
-    /// How often a process has been started here.
+    /// How many processes have been started in this replica's slot, including this one.
     pub incarnation: u32,
     pub clock: SkewedClock,
     pub process: Process,
@@ -33,7 +33,7 @@ pub struct ProcessHost {
     feeds: Vec<Feed>,
     /// The leader election. None if the run has only one process.
     election: Option<Election>,
-    /// Whether the process has stopped, and only its election still runs to release the lease.
+    /// Whether the scheduler has stopped, and the process only keeps running to release the lease.
     resigns: bool,
     reports: Reports,
     /// The writes of pod conditions that are queued and not sent yet.
@@ -56,7 +56,7 @@ pub struct Turn {
     /// The calls that the process wants to send.
     pub effects: Vec<Effect>,
     pub asks: Vec<(Kind, Ask)>,
-    /// The kinds whose changes the process has taken in.
+    /// The kinds whose changes were passed to the scheduler in this turn.
     pub delivered: Vec<Kind>,
     /// The calls about the lease that the process sends.
     pub stands: Vec<lease::LeaseCall>,
@@ -97,8 +97,8 @@ impl ProcessHost {
         }
     }
 
-    /// Passes a message of a list or a watch to the feed of its kind. Returns whether the
-    /// feed expected it.
+    /// Passes a message of a list or a watch to the feed of its kind. `number` identifies the
+    /// request that it answers. Returns whether the feed expected the message.
     pub fn hear(&mut self, now: Instant, kind: Kind, number: u64, message: &Message) -> bool {
         let random = self.dice.number();
         let feed = self.feeds.get_mut(kind as usize);
@@ -182,8 +182,8 @@ impl ProcessHost {
         turn
     }
 
-    /// Handles a process that has stopped. If none of its calls can still change the cluster
-    /// (`settled`), it releases the lease before it exits.
+    /// Ends a process whose scheduler has stopped. If there is a leader election and none of the
+    /// process's calls can still change the cluster (`settled`), it releases the lease first.
     fn end(&mut self, settled: bool, now: Instant, turn: &mut Turn) {
         match &mut self.election {
             Some(election) if settled => {

@@ -1,4 +1,4 @@
-//! The lease, as the API server keeps it.
+//! Simulates how the API server stores the Lease with which the processes elect a leader.
 
 use std::time::Duration;
 

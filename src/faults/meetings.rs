@@ -52,7 +52,8 @@ pub(super) struct Sighting {
     pub phase: PhaseName,
     /// The node that is chosen, nominated or held for the pod. Empty if there is none.
     pub node: Str,
-    /// The disturbances that the leader knew of already.
+    /// The disturbances of this pod that the leader's cache already showed. They are not counted
+    /// again.
     known: Vec<Disturbance>,
 }
 
@@ -61,7 +62,7 @@ pub(super) struct Observer {
     pub meetings: Meetings,
     /// The pending pods that each leader had after its last turn, by the number of its process.
     pub pending: BTreeMap<usize, BTreeMap<PodKey, Sighting>>,
-    /// The pod of each open call, when the call was sent, and how long it may take.
+    /// For each open call about a pending pod: that pod, when the call was sent, and its timeout.
     calls: FxHashMap<(Who, EffectId), (Arc<PodInfo>, Instant, Duration)>,
 }
 
@@ -78,8 +79,8 @@ impl Meetings {
 }
 
 impl Observer {
-    /// Counts the disturbances that a leader has learnt of in this turn. Returns the pods whose
-    /// phase or node has changed.
+    /// Counts the disturbances that a leader has learnt of in this turn. Returns the pending pods
+    /// that are new, or whose phase or node has changed.
     pub(super) fn after_turn(
         &mut self,
         seat: usize,
@@ -122,7 +123,8 @@ impl Observer {
         }
     }
 
-    /// Notes a call about a pending pod, about its claim, or about its hold.
+    /// Remembers a call about a pending pod, its claim or its hold, so that `note_reply` can count
+    /// a slow, failed or missing answer as a disturbance of that pod.
     pub(super) fn note_call(&mut self, who: Who, effect: &Effect, history: &History, now: Instant) {
         let mut pods = self.pending.get(&who.seat).into_iter().flatten();
         let pod = match &effect.op {

@@ -32,8 +32,8 @@ pub struct Mirror {
 
 #[derive(Debug, Default)]
 struct MirroredFeed {
-    /// The changes that the feed has received but not yet passed to the scheduler. None
-    /// means a deletion.
+    /// The changes that the feed has received but not yet passed to the scheduler. None means that
+    /// the object was deleted.
     fresh: BTreeMap<PodKey, Option<StoredObject>>,
     /// The keys that the current list has returned so far. None if no list is in progress.
     shown: Option<BTreeSet<PodKey>>,
@@ -47,7 +47,8 @@ struct MirroredFeed {
 }
 
 impl Mirror {
-    /// Records a new request of a feed. Responses to its earlier requests are ignored from now on.
+    /// Records a new request of a feed for a list or a watch. Responses to the feed's earlier
+    /// requests are ignored from now on.
     pub fn asks(&mut self, kind: Kind, ask: &Ask) {
         let feed = self.feed(kind);
         feed.open = Some(ask.number);
@@ -89,9 +90,9 @@ impl Mirror {
         self.answers.push(Arc::new(pod.clone()));
     }
 
-    /// Applies the pods from all queued answers, which can be newer than the watch. An unknown
-    /// pod is ignored, because the watch may either not have shown it yet, or have shown its
-    /// deletion already.
+    /// Applies the pods from all queued answers, which can be newer than the watch. A pod that is
+    /// not in the mirror is ignored: the watch has either not shown it yet, or has already shown
+    /// its deletion.
     pub fn read_answers(&mut self) {
         for pod in std::mem::take(&mut self.answers) {
             let key = StoredObject::Pod(pod.clone()).key();
@@ -137,14 +138,15 @@ impl Mirror {
         }
     }
 
-    /// Whether the scheduler has read a whole list of every kind that there is.
+    /// Whether the scheduler has received a complete list of every watched kind, apart from the
+    /// optional kinds PodGroup and Move.
     pub fn is_listed(&self) -> bool {
         let mut feeds = Kind::WATCHED.iter().zip(&self.feeds);
         feeds.all(|(kind, feed)| feed.told_list || kind.is_gated())
     }
 
-    /// When the views of pods and of nodes were last known to be current: the earlier of
-    /// the two times.
+    /// When the views of pods and of nodes were last known to be current: the earlier of the two
+    /// times. Returns None if either view has never been current.
     pub fn heard(&self) -> Option<Instant> {
         [Kind::Pod, Kind::Node].map(|kind| self.feeds[kind as usize].heard).into_iter().min()?
     }

@@ -98,14 +98,15 @@ impl ApiModel {
         Ok(())
     }
 
-    /// Returns a consistent list of pods, with the daemon's field selector, sorted by name.
+    /// Returns a consistent list of pods, sorted by name. Like the daemon's field selector, it
+    /// leaves out pods that have succeeded.
     pub fn list(&self) -> Vec<Arc<api::Pod>> {
         let shown = self.history.shown_at(Kind::Pod, self.revision());
         shown.into_iter().filter_map(pod_of).collect()
     }
 
-    /// Returns the events of a watch that starts at the version `from`, with the daemon's
-    /// field selector.
+    /// Returns the events of a watch on pods for all writes after the version `from`. The watch has
+    /// the daemon's field selector, so a pod that succeeds looks deleted.
     pub fn watch(&self, from: u64) -> Vec<WatchedChange> {
         let replica = ServerReplica { applied: self.revision(), ..ServerReplica::default() };
         let lines = replica.lines(&self.history, Kind::Pod, from);

@@ -17,17 +17,17 @@ use crate::process::{failure_of, may_leave};
 use crate::scheduler::{CALL_DEADLINE, Effect, Op, Outcome, RepairOp, Reply};
 use crate::sim::rules::{Ruling, key_of};
 
-/// How long after the end of its process a call can still be carried out. The connection
-/// closes with the process, and the API server finishes a call that it has received within the
-/// call's deadline.
+/// How long after the end of its process a call other than an eviction can still be carried out.
+/// The connection closes with the process, and the API server finishes a call that it has received
+/// within the call's deadline.
 const ORPHAN_MAX: Duration = CALL_DEADLINE;
 /// The shortest delay of a call that a fault makes late, in milliseconds.
 const LATE_MS_MIN: u64 = 1_000;
-/// The longest delay of a late eviction, in milliseconds. Quorate has to fence evictions, so the
-/// simulation lets one arrive after its process and its lease have ended.
+/// The longest delay of a late eviction, in milliseconds. It outlasts a process and its lease, to
+/// test that the next leader makes such an eviction fail (fences it).
 const EVICTION_LATE_MS_MAX: u64 = 60_000;
-/// The longest delay of a duplicate call, or of a call that is carried out after its answer,
-/// in milliseconds.
+/// An upper limit for the delay of a duplicate call, or of a call that is carried out after its
+/// answer, in milliseconds. `copy_ms_max` is lower in runs with a leader election.
 const AGAIN_MS_MAX: u64 = 10_000;
 /// Of a thousand processes that are asked to stop during a call, how many lose that
 /// call's connection.
@@ -265,7 +265,8 @@ impl World<'_> {
         self.push(at, WorldEvent::Answer(call.who, reply, bind));
     }
 
-    /// Delivers an answer or a timeout to the process that sent the call.
+    /// Delivers an answer or a timeout to the process that sent the call, if that process still
+    /// waits for it. `bind` says whether this is the API server's answer to a binding.
     pub(super) fn answer(&mut self, who: Who, reply: Reply, bind: bool) {
         let now = self.now;
         let Some(host) = self.host(who) else { return };
@@ -328,8 +329,8 @@ impl World<'_> {
         }
     }
 
-    /// Counts this call towards the planned end of the process. Returns how the process ends if the
-    /// end is due now.
+    /// Counts one more sent call of a process that is planned to end after a number of calls.
+    /// Returns how the process ends if this was its last call, and None otherwise.
     fn end_due(&mut self, seat: usize) -> Option<ProcessEnd> {
         let ends_after = &mut self.seats.get_mut(seat)?.ends_after;
         let (left, end) = ends_after.as_mut()?;
@@ -338,9 +339,9 @@ impl World<'_> {
         ends_after.take_if(|(left, _)| *left == 0).map(|_| end)
     }
 
-    /// Whether the process loses its connection when it is asked to stop: a node that shuts
-    /// down also stops the proxy or the API server on it. A call that has already arrived is
-    /// still carried out.
+    /// Decides at random whether a process that is asked to stop also loses the connection of its
+    /// current call. That happens if a node shuts down with the proxy or the API server on it. The
+    /// call is still carried out.
     fn loses_connection(&mut self) -> bool {
         self.fault_dice(Fault::Crash).permille(CONNECTION_LOST_PERMILLE)
     }

@@ -63,7 +63,9 @@ impl RepairCounts {
 }
 
 impl RunOutcome {
-    /// Runs `next` and merges both outcomes, unless this outcome has already broken a promise.
+    /// If this outcome has broken a promise, returns it unchanged. Otherwise runs `next`, and
+    /// returns its outcome with the counts of faults and disturbances and the hash of this one
+    /// added.
     pub fn then(
         self,
         next: impl FnOnce() -> Result<Self, ProfileError>,

@@ -43,7 +43,8 @@ pub struct RunPlan {
     pub streaming: bool,
     /// How many objects a page of a list has at most.
     pub page: usize,
-    /// How far API servers lag behind etcd at most, in milliseconds.
+    /// The longest time that a write takes to reach a watch cache, in milliseconds, unless a fault
+    /// cuts its API server off from etcd.
     pub lag_ms: u64,
     pub nodes: Vec<api::Node>,
     /// Pods that are there from the start.
@@ -56,7 +57,7 @@ pub struct RunPlan {
     pub claims: BTreeMap<String, Vec<api::PersistentVolumeClaim>>,
     /// The admission webhook for the bindings of the tenant's pods.
     pub webhook: Option<Webhook>,
-    /// Databases and stateless pods.
+    /// The databases and stateless applications. None if the cluster has none.
     pub workloads: Option<Arc<Workloads>>,
     pub strain: Option<Strain>,
     pub has_repair: bool,
@@ -70,7 +71,7 @@ pub struct Scope {
     pub faults: FaultSet,
     /// The names of the pods that are left out of the run.
     pub without: BTreeSet<String>,
-    /// Whether the cluster has databases, and Quorate repairs them.
+    /// Whether Quorate runs with repair. The cluster then always has databases.
     pub repair: bool,
     /// Whether Quorate runs with an empty `--hold-namespace=`, which turns holds off.
     pub without_holds: bool,
@@ -125,7 +126,7 @@ impl RunPlan {
         plan
     }
 
-    /// The workloads, if repair is on.
+    /// Returns the workloads that Quorate may repair, or None if repair is off.
     pub fn repaired(&self) -> Option<&Workloads> {
         self.workloads.as_deref().filter(|_| self.has_repair)
     }
@@ -148,9 +149,9 @@ impl RunPlan {
         if self.seats > 1 { (920, 1080) } else { (500, 2000) }
     }
 
-    /// The longest delay of a late call, in milliseconds. With an election, a call must arrive
-    /// in the gap between the last moment at which the old leader may write and the first at
-    /// which a new one may.
+    /// The longest delay of a late call other than an eviction, in milliseconds. With an election,
+    /// the delay is short, because a call of the old leader must arrive before a new leader may
+    /// write.
     pub fn late_ms_max(&self) -> u64 {
         if self.seats > 1 { 1_500 } else { 60_000 }
     }
@@ -201,7 +202,8 @@ impl RunPlan {
         self.place_some();
     }
 
-    /// Plans what later happens to a pod that is created at `at`, for example its deletion.
+    /// Plans what later happens to a pod that is created at `at`, for example the removal of its
+    /// scheduling gate. If `ends` is set, the pod finishes or is deleted within a minute.
     fn follow(&mut self, pod: &api::Pod, at: Instant, dice: &mut Dice, ends: bool) {
         let key = pod.key();
         let soon = |dice: &mut Dice| at.plus(dice.millis(500, 60_000));
@@ -327,7 +329,8 @@ impl RunPlan {
     }
 }
 
-/// Whether an action is part of the run. Only the creation of a pod that `scope` leaves out is not.
+/// Whether an action is part of the run. Returns false only for the creation of a pod that `scope`
+/// leaves out.
 pub fn comes(act: &Act, scope: &Scope) -> bool {
     !matches!(act, Act::Create(pod) if scope.without.contains(&*pod.metadata.name))
 }

@@ -128,8 +128,8 @@ fn new_node(number: u64, zones: u64, dice: &mut Dice) -> NodeBuilder {
     node
 }
 
-/// Generates the members of a database, with random rules that spread them. Also returns their
-/// total CPU request.
+/// Generates the members of a database, with random rules that spread them. Returns their total CPU
+/// request in millicores, and the members.
 fn database(number: usize, dice: &mut Dice) -> (u64, RelatedPods) {
     let name = format!("db-{number}");
     let count = dice.range(MEMBERS.0, MEMBERS.1);

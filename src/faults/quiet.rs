@@ -23,13 +23,15 @@ use crate::snapshot::ResourceId;
 
 /// Within this time after the faults end, every earlier call is answered or has timed out.
 const ANSWERED_WITHIN: Duration = CALL_DEADLINE.saturating_add(Duration::from_secs(1));
-/// Within this time, every pod that fits somewhere must be bound. The wait that a 429 response
-/// asks for is added.
+/// Within this time after the faults, every pod that fits somewhere must be bound. More time is
+/// added for 429 responses, for new volumes, and for pods that have a reason to wait.
 const LIVE_WITHIN: Duration = Duration::from_secs(60);
-/// How long after one volume the next one may be created. If the driver publishes no new capacity,
-/// Quorate assumes for two minutes that the published capacity does not include the first volume.
+/// How long pods may stay pending after a volume was created. If the driver publishes no new
+/// capacity, Quorate assumes for two minutes that the published capacity does not include that
+/// volume, and may not order the next one until then.
 pub(super) const NEXT_VOLUME_WITHIN: Duration = Duration::from_secs(150);
-/// How long after a webhook has refused an eviction the scheduler tries to evict the pod again.
+/// How long pods may stay pending after a webhook has refused a call that preempts a victim. The
+/// scheduler tries again within this time.
 pub(super) const EVICTED_AGAIN_WITHIN: Duration = Duration::from_secs(360);
 /// The longest total time for which new reasons to wait may excuse pending pods.
 const EXCUSED_MAX: Duration = Duration::from_secs(6 * 3600);
@@ -47,7 +49,8 @@ const NEXT_LOOK: Duration = Duration::from_millis(5);
 const STOPPED_WITHIN: Duration = Duration::from_secs(10);
 /// The most turns per second that an idle process may take.
 const TURNS_PER_SECOND_MAX: u64 = 10;
-/// The length of the last phase, in which Quorate must not write or list anything.
+/// The length of the last phase of a run without databases. Quorate must then list nothing, and
+/// write nothing but the holds for pods of the maximum size.
 const QUIET: Duration = Duration::from_secs(600);
 
 impl World<'_> {
@@ -94,8 +97,8 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Checks that the scheduler has recovered, and then runs until each pending pod was
-    /// tried once more.
+    /// Checks that the scheduler has recovered, and then runs until each pending pod was tried once
+    /// more. Returns early if a Move or a workload changes first, and the caller then tries again.
     fn settle(&mut self) -> Result<(), ProfileError> {
         let changes = self.checker.repair.changes;
         self.let_holds_end()?;
@@ -107,9 +110,9 @@ impl World<'_> {
         self.check_end();
         self.part_waiting_pods()?;
         let waiting = self.history.pods.values().filter(|pod| pod.spec.node_name.is_empty());
-        // Each pending pod may get one write for a new reason, unless it can never be bound. Each
-        // nominated pod may get one more, which clears the nomination: the node may have been
-        // missing at the pod's last attempt.
+        // Each pending pod may get one write that updates the reason in its condition, unless it
+        // can never be bound. Each nominated pod may get one more, which clears the nomination: the
+        // node may have been missing at the pod's last attempt.
         let writes = waiting.map(|pod| {
             u64::from(!is_hopeless(pod)) + u64::from(!pod.status.nominated_node_name.is_empty())
         });
@@ -133,7 +136,8 @@ impl World<'_> {
     }
 
     /// Runs for `time`, and checks that Quorate lists nothing and makes at most `writes` writes
-    /// (L4), and that no process is busy (L6).
+    /// (L4), and that no process is busy (L6). Checks nothing if a Move or a workload changes in
+    /// that time.
     fn stay_quiet(&mut self, time: Duration, writes: u64) -> Result<(), ProfileError> {
         let turns = self.turns;
         let revision = self.history.revision();
@@ -163,16 +167,17 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Whether a write counts for L4. The holds of a pod of the maximum size do not count: Quorate
-    /// tries that pod for ever, and each attempt may need a hold.
+    /// Whether a write is one of Quorate's that L4 limits. Writes to the holds for a pod of the
+    /// maximum size are exempt: Quorate tries that pod for ever, and each attempt may need a hold.
     fn disturbs_quiet(&self, write: &StoredWrite) -> bool {
         let room = write.new.as_ref().and_then(StoredObject::pod).and_then(HeldRoom::of);
         let member = room.and_then(|room| self.pod(&room.member));
         write.by != Writer::Other && !member.is_some_and(is_full)
     }
 
-    /// Runs until the watches have shown all writes. Otherwise, a pod whose condition was just
-    /// written would look like a difference between the cache and the API server.
+    /// Runs until the watches have shown all writes, but for at most a minute. Otherwise, a pod
+    /// whose condition was just written would look like a difference between the cache and the API
+    /// server.
     fn let_writes_be_shown(&mut self) -> Result<(), ProfileError> {
         for _ in 0..WAITS_MAX {
             let written = self.history.revision();
@@ -184,8 +189,9 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Runs until no scheduling attempt is in progress, so that the cache can be checked. This is
-    /// needed because Quorate tries pods of the maximum size for ever.
+    /// If a pod of the maximum size is pending, runs until no scheduling attempt is in progress,
+    /// but for at most 15 s. Quorate tries such a pod for ever, and the cache can be checked only
+    /// between two attempts.
     fn let_attempts_end(&mut self) -> Result<(), ProfileError> {
         for _ in 0..LOOKS_MAX {
             let mut seats = self.seats.iter().filter_map(|seat| seat.host.as_ref());
@@ -242,8 +248,9 @@ impl World<'_> {
     }
 }
 
-/// L1: checks that no pending pod fits on any node, even without the pods of lower priority.
-/// Members of databases may be protected from preemption, so their room always counts as taken.
+/// L1: checks that none of the `waiting` pods fits on any node, even without the pods of lower
+/// priority. Gated and terminating pods, and those of the maximum size, are skipped. Members of
+/// databases may be protected from preemption, so their room always counts as taken.
 fn check_liveness(
     checker: &mut Checker,
     host: &ProcessHost,
@@ -295,8 +302,8 @@ fn check_stop(checker: &mut Checker, host: &ProcessHost, now: Instant) {
     }
 }
 
-/// L2: checks that the queue has as many pods as are pending in the API server, and that no call
-/// is still open.
+/// L2: checks that the queue has as many pods as the API server has pending for Quorate, and that
+/// no call is still open.
 fn check_queue(checker: &mut Checker, host: &ProcessHost, waiting: &[&api::Pod]) {
     let lengths = host.process.scheduler().queue_lengths();
     let queued = lengths.active + lengths.backoff + lengths.unschedulable + lengths.gated;
@@ -351,8 +358,8 @@ fn check_cache(
     check_nodes(checker, host, scene);
 }
 
-/// L3: checks that the cache has the same claims, volumes and capacities as the API server, and
-/// no deleted ones.
+/// L3: checks that the cache has the same claims and volumes as the API server, in the same
+/// versions, and as many storage capacities.
 fn check_stores(checker: &mut Checker, host: &ProcessHost, stores: Stores<'_>) {
     let cached = &host.process.scheduler().cache().snapshot.volumes;
     let known = [

@@ -21,14 +21,15 @@ use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairOp, RepairSetting
 use crate::sim::moves::rule_on_move;
 use crate::sim::rules::new_pod;
 
-/// Of a thousand evictions, how many each fault hits. The rate is high, because a run has
-/// few evictions.
+/// Of a thousand evictions, how many are hit by each of these faults: a lost request, a late
+/// request, a lost answer, and the end of the process. The rate is high, because a run has few
+/// evictions.
 const EVICTION_FAULT_PERMILLE: u64 = 250;
 /// Of a thousand calls of repair, how many are followed by the end of their process. Evictions have
 /// their own rate, and reads and renewals never trigger this.
 const LAST_CALL_PERMILLE: u64 = 50;
-/// Of a thousand steps of a move, how many are followed by a crash of another member, and how many
-/// by a preemption.
+/// Of a thousand writes of a Move in the phase `MakingRoom` or `Evicting`, how many are followed by
+/// a crash of another member, and how many by a pod that tries to preempt that member.
 const CRASH_PERMILLE: u64 = 120;
 const PREEMPTION_PERMILLE: u64 = 80;
 /// How long after the step of a move the crash or the preemption occurs, in milliseconds.
@@ -50,8 +51,8 @@ impl Workloads {
 }
 
 impl World<'_> {
-    /// Carries out and answers a call that writes a Move, reads a Lease, or creates a
-    /// placeholder or a hold.
+    /// Carries out and answers a call that writes a Move, reads a node's Lease, looks for a
+    /// scale-up of the autoscaler, or creates a placeholder or a hold.
     pub(super) fn arrive_at_repair(&mut self, call: &CallInFlight, op: &RepairOp) {
         let outcome = match self.apply_repair(Writer::Quorate(call.who.seat), op) {
             Ok(version) => Outcome::Applied(Some(version).filter(|version| !version.is_empty())),
@@ -88,8 +89,9 @@ impl World<'_> {
         self.maybe_end(permille)
     }
 
-    /// Sometimes disturbs a move just after one of its steps: another member crashes, or an urgent
-    /// pod needs that member's node.
+    /// Reacts to `step`, a Move that was just stored: notes when it reaches `Evicting`, and
+    /// sometimes simulates a drain. Early in a move, it also sometimes crashes another member, or
+    /// creates an urgent pod that needs that member's node.
     pub(super) fn disturb_move(&mut self, workloads: &Workloads, step: &api::Move) {
         if step.status.phase == MovePhase::Evicting {
             self.evicting.insert(step.spec.pod_uid.clone(), (self.now, step.spec.to.clone()));
@@ -139,7 +141,8 @@ impl World<'_> {
         Ok(())
     }
 
-    /// An urgent pod that fits on the node of a member only if the member leaves.
+    /// Builds an urgent pod that can run only on a member's node, and does not fit there beside the
+    /// member. Returns None if the member has no pod or no node.
     fn preemptor_of(&mut self, member: &PodKey) -> Option<api::Pod> {
         self.uids += 1;
         let member = self.pod(member)?;

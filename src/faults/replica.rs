@@ -61,8 +61,9 @@ impl ServerReplica {
     }
 }
 
-/// How a watch with the daemon's field selectors shows a write: an object that is no longer
-/// selected looks deleted.
+/// Returns the line that a watch with the daemon's field selectors sends for a write. An object
+/// that is no longer selected looks deleted. Returns None if the object is selected neither before
+/// nor after the write.
 fn shown(write: &StoredWrite) -> Option<Line> {
     let new = write.new.as_ref().filter(|object| object.is_shown());
     if let Some(object) = new {

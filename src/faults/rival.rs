@@ -19,8 +19,8 @@ use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::{self, Kind, Object as _};
 use crate::model::{PodKey, Str};
 
-/// How long most bindings of the other scheduler take, in milliseconds: just below
-/// `EXPECTED_WITHIN`.
+/// The shortest and the longest time that a normal binding of the other scheduler takes, in
+/// milliseconds. The longest is just below `EXPECTED_WITHIN`.
 const LANDING_MS: (u64, u64) = (1, 950);
 /// Of a thousand bindings, how many are slow, and how long these take in milliseconds.
 const SLOW_PERMILLE: u64 = 100;
@@ -31,8 +31,8 @@ const EXPECTED_WITHIN: Duration = Duration::from_secs(1);
 /// Of a thousand writes that show Quorate's choice of a node, how many trigger a competing
 /// ("greedy") pod.
 const GREEDY_PERMILLE: u64 = 400;
-/// The delay of a late greedy pod, in milliseconds. Half of the greedy pods come at once, and the
-/// others while the volume is being created.
+/// How long after Quorate's choice of a node a late greedy pod is created, in milliseconds. Half of
+/// the greedy pods are late, and the others are created at once.
 const GREEDY_LATE_MS: (u64, u64) = (0, 10_000);
 /// Of a thousand greedy pods, how many have a higher priority than the member.
 const HIGHER_PERMILLE: u64 = 150;
@@ -41,8 +41,8 @@ const HIGHER_PERMILLE: u64 = 150;
 const GREEDY_STAYS_MS: (u64, u64) = (20_000, 40_000);
 
 impl World<'_> {
-    /// If a write shows that Quorate has chosen a node for a new volume, sometimes schedules the
-    /// creation of a pod that competes for that node.
+    /// Records the time of a write. If the write shows that Quorate has chosen a node for a pod
+    /// with claims, sometimes schedules the creation of a pod that competes for that node.
     pub(super) fn rival_sees(&mut self, write: &StoredWrite) {
         self.rival.written.push(self.now);
         if self.healed || !self.plan.faults.contains(Fault::Rival) {
@@ -56,8 +56,8 @@ impl World<'_> {
         }
     }
 
-    /// Creates a pod of the other scheduler that fits on the node, but not together
-    /// with the member.
+    /// Creates a pod of the other scheduler that asks for just too much CPU to fit on the node
+    /// together with the pending member. Does nothing if the member itself no longer fits there.
     pub(super) fn rival_covets(&mut self, member: &PodKey, node: &Str) {
         let member = self.pod(member).filter(|pod| pod.spec.node_name.is_empty() && !self.healed);
         let offered = self.history.nodes.get(&PodKey::new("", node.clone()));
@@ -77,8 +77,8 @@ impl World<'_> {
         self.push(end, WorldEvent::Act(Act::Delete(key)));
     }
 
-    /// Lets the other scheduler choose a node with room for a pod, and send the binding. It prefers
-    /// the node `coveted`.
+    /// Lets the other scheduler choose a node with room for a pod, and send the binding. It takes
+    /// the node `coveted` if it sees room there, and a random node otherwise.
     pub(super) fn rival_binds(&mut self, key: &PodKey, coveted: Option<&Str>) {
         let is_open = |pod: &&api::Pod| {
             pod.spec.node_name.is_empty() && !self.rival.assumed.contains_key(&pod.metadata.uid)
@@ -112,8 +112,8 @@ impl World<'_> {
         if self.pod(pod).is_none_or(|pod| pod.metadata.uid != *uid) {
             return;
         }
-        // Quorate measures its wait on its own clock, so judge the binding by the fastest
-        // possible clock.
+        // S25 excuses a binding that arrives after Quorate has stopped waiting for it. Quorate
+        // measures that wait on its own clock, so assume the fastest possible clock.
         let has_fast_clocks = self.plan.faults.contains(Fault::Clock);
         let rate = if has_fast_clocks { self.plan.clock_rates().1 } else { RIGHT };
         let took = self.now.since(*seen_at).as_micros() * u128::from(rate) / u128::from(RIGHT);
@@ -154,8 +154,8 @@ impl World<'_> {
     }
 }
 
-/// Returns the member and its chosen node if this write starts a hold for a volume, or if Quorate
-/// nominates a pod with claims.
+/// Returns the member and its chosen node if Quorate made this write to start a hold for a volume,
+/// or to nominate a pod with claims. Returns None for all other writes.
 fn choice_in(write: &StoredWrite) -> Option<(PodKey, Str)> {
     let new = write.new.as_ref().filter(|_| write.by != Writer::Other)?.pod()?;
     let old = write.old.as_ref().and_then(StoredObject::pod);

@@ -28,7 +28,8 @@ pub struct RivalBinding {
     pub pod: PodKey,
     pub uid: Str,
     pub node: Str,
-    /// The last time at which the view that this binding was decided on was still current.
+    /// The other scheduler decided on an old view of the cluster. This is the last time at which
+    /// that view was still current.
     pub seen_at: Instant,
 }
 
@@ -39,8 +40,8 @@ impl Rival {
     }
 
     /// Picks the revision that the other scheduler has seen, and returns it with the last time at
-    /// which it was the newest one. One watch shows all pods in order, so the revision is never
-    /// older than the pod that is being placed.
+    /// which it was the newest one. One watch shows all pods in order, so that revision includes
+    /// the current version of `pod`, the pod that is being placed.
     pub(super) fn picture(&mut self, pod: &api::Pod, now: Instant) -> (u64, Instant) {
         let lag = usize::try_from(self.dice.range(0, LAG_MAX)).unwrap_or(0);
         let own = pod.metadata.resource_version.parse().unwrap_or(0);

@@ -6,9 +6,11 @@ use super::timed;
 use super::world::{Setup, World};
 use crate::framework::ProfileError;
 
-/// Runs a seed. Some seeds with the tenant fault also get a timed run, which measures the delays of
-/// other pods (T1). If the tenant is the only fault, the timed run comes first, so that a rerun
-/// with only that fault reproduces its violation.
+/// Runs a seed. With `traced`, the outcome includes a trace of the run.
+///
+/// Some seeds with the tenant fault also get a timed run, which measures the delays of other pods
+/// (T1). If the tenant is the only fault, the timed run comes first, so that a rerun with only that
+/// fault reproduces its violation.
 pub fn run(
     setup: Setup<'_>,
     seed: u64,

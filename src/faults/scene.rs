@@ -8,7 +8,7 @@ use super::history::History;
 use crate::api;
 use crate::model::{LabelSelector, Labels, PodKey, Str};
 
-/// Nodes, and pods on them.
+/// The nodes of a cluster and the pods on them, either in reality or as a process knows them.
 pub struct Scene<'a> {
     pub nodes: &'a BTreeMap<PodKey, Arc<api::Node>>,
     pub placed: Vec<PodOnNode<'a>>,
@@ -31,8 +31,8 @@ pub struct ResourceSum {
     pub pods: i64,
 }
 
-/// The most doubtful pods for which the checker tries every combination of counting them or not.
-/// With more, it reports no violation.
+/// The largest number of doubtful pods for which the checker tries every combination of counting
+/// them or not. With more, it skips the check that depends on them.
 const DOUBTFUL_MAX: usize = 4;
 
 impl ResourceSum {
@@ -120,7 +120,8 @@ impl<'a> Scene<'a> {
         self.crowded(pod, node).map(|reason| ("S2", reason))
     }
 
-    /// Whether the node can take the pod, no matter which of the doubtful pods are counted.
+    /// Whether the node can take the pod, no matter which of the doubtful pods are counted. Returns
+    /// false if there are more than `DOUBTFUL_MAX` of them.
     pub fn surely_takes(&self, pod: &api::Pod, node_name: &str) -> bool {
         let (doubtful, sure): (Vec<PodOnNode<'_>>, Vec<PodOnNode<'_>>) =
             self.placed.iter().partition(|placed| placed.doubtful);
@@ -184,7 +185,8 @@ impl<'a> Scene<'a> {
     }
 
     /// Describes a hard spread constraint that the pod would violate on this node, no matter which
-    /// of the doubtful pods are counted.
+    /// of the doubtful pods are counted. Returns None if there is none. A constraint that selects
+    /// more than `DOUBTFUL_MAX` doubtful pods is skipped.
     fn skewed(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
         let constraints = &pod.spec.topology_spread_constraints;
         let hard = constraints.iter().filter(|c| &*c.when_unsatisfiable == "DoNotSchedule");
@@ -243,7 +245,7 @@ impl<'a> Scene<'a> {
     }
 }
 
-/// Whether a pod takes room on its node. Pods that have succeeded or failed do not.
+/// Whether a pod has neither succeeded nor failed, so that it takes room if it has a node.
 pub fn holds(pod: &api::Pod) -> bool {
     !matches!(&*pod.status.phase, "Succeeded" | "Failed")
 }
@@ -265,7 +267,8 @@ pub fn is_up(pod: &api::Pod, nodes: &BTreeMap<PodKey, Arc<api::Node>>) -> bool {
         && node.is_some_and(|node| is_node_ready(node))
 }
 
-/// Parses the text of a quantity, and returns its value in thousandths.
+/// Returns the value of a quantity in thousandths, or 0 for None. It parses the text itself, so
+/// that the checker does not rely on the scheduler's arithmetic.
 pub fn milli(amount: Option<&crate::model::Quantity>) -> i64 {
     let Some(text) = amount.map(ToString::to_string) else {
         return 0;

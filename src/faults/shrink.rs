@@ -10,7 +10,7 @@ use super::timed;
 use super::world::Setup;
 use crate::framework::ProfileError;
 
-/// The most runs that the search for a smaller run may use.
+/// After this many runs, the search for a smaller run stops leaving out pods.
 const RUNS_MAX: u32 = 150;
 /// The most lines of a trace that a report shows.
 const LINES_MAX: usize = 60;
@@ -34,6 +34,7 @@ struct Shrinker<'a> {
 }
 
 /// Searches for a smaller run that breaks the same promise, by leaving out faults and then pods.
+/// Returns None if `outcome` broke no promise, or if a rerun does not break it again.
 pub fn shrink(
     setup: Setup<'_>,
     seed: u64,
@@ -106,8 +107,8 @@ impl Shrinker<'_> {
     }
 }
 
-/// Returns the last lines of the trace that mention a name in `about`, a fault or a start of a
-/// process, or the end of the faults.
+/// Returns the last lines of the trace that mention a name in `about`, a fault that hits a process,
+/// the start of a process, or the end of the faults. If `about` is empty, all lines qualify.
 fn shorten(trace: Vec<String>, about: &[String]) -> Vec<String> {
     let speaks = |line: &String| {
         let named = about.iter().any(|name| {

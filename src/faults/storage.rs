@@ -1,5 +1,5 @@
 //! Simulates claims and volumes. The volume controller and the driver react after a delay, and the
-//! scheduler's writes to storage suffer the same faults as its other calls.
+//! scheduler's writes to storage can be lost, delayed or refused like its other calls.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,8 +22,8 @@ use crate::sim::volumes::{Order, Storage};
 const CONTROLLER_MS: (u64, u64) = (5, 3_000);
 /// How long the driver takes to create a volume, in milliseconds.
 const DRIVER_MS: (u64, u64) = (100, 15_000);
-/// Of a thousand volumes, how many the driver fails to create. The claim then loses its
-/// selected node.
+/// Of a thousand volumes, how many the driver fails to create while there are faults. The claim
+/// then loses its selected node.
 const REFUSED_PERMILLE: u64 = 200;
 /// Of a thousand pods, how many are created before their claims, and how much earlier,
 /// in milliseconds.
@@ -34,8 +34,9 @@ const ROOM_LATE_MS: (u64, u64) = (10, 30_000);
 /// Of a thousand published capacities, how many are wrong, and the largest error in gibibytes.
 const ROOM_WRONG_PERMILLE: u64 = 300;
 const ROOM_WRONG_MAX: i64 = 4;
-/// Of a thousand deleted pods, how many also lose their claims. Of a thousand claims that were
-/// deleted while their pod was pending, how many are created again.
+/// Of a thousand deleted pods that are not members of a StatefulSet, how many also lose their
+/// claims. Of a thousand claims that were deleted while their pod was pending, how many are created
+/// again.
 const DROPPED_PERMILLE: u64 = 300;
 const RENEWED_PERMILLE: u64 = 700;
 
@@ -91,7 +92,8 @@ impl World<'_> {
         }
     }
 
-    /// Passes a write to the storage model, and schedules the volume controller's reaction to it.
+    /// Reacts to a write: passes a change of a node to the storage model, schedules the volume
+    /// controller for a changed claim or volume, and handles the claims of a removed pod.
     pub(super) fn controllers_see(&mut self, write: &StoredWrite) {
         let claim = match &write.new {
             Some(StoredObject::Claim(_)) => Some(write.key.clone()),
@@ -158,8 +160,8 @@ impl World<'_> {
         self.will_publish_room();
     }
 
-    /// Handles the claims of a removed pod. Sometimes deletes them too, and releases those that
-    /// were already terminating.
+    /// Handles the claims of a removed pod: sometimes deletes them too, and releases those that
+    /// were already terminating. The claims of a StatefulSet's member are left alone.
     fn claims_follow(&mut self, write: &StoredWrite) {
         let Some(StoredObject::Pod(pod)) = &write.old else { return };
         let names: Vec<PodKey> = claims::names(pod).collect();
@@ -212,7 +214,7 @@ impl World<'_> {
         }
     }
 
-    /// Somebody deletes a disk that is not bound.
+    /// Deletes a local disk, as an administrator would. Does nothing if the disk is bound.
     pub(super) fn drop_disk(&mut self, disk: &PodKey) {
         self.storage.resume_at(self.history.revision());
         let gone = self.storage.delete_volume(&disk.name);
@@ -237,8 +239,8 @@ impl World<'_> {
         }
     }
 
-    /// Sometimes edits a claim just before the scheduler's write to it arrives, to
-    /// cause a conflict.
+    /// Sometimes edits a claim just before the scheduler's call that selects a node for it arrives,
+    /// to cause a conflict.
     fn edit_claim(&mut self, write: &framework::Write) {
         let framework::Write::SelectNode { claim, .. } = write else { return };
         if self.history.claims.contains_key(claim) && self.strikes(Fault::Conflict) {

@@ -27,9 +27,11 @@ pub enum Strain {
     /// Members terminate slowly and share nodes with pods of a low priority, while pods of a higher
     /// priority are pending.
     SlowStops,
-    /// The nodes of one zone have no room at first.
+    /// The nodes of the third zone, if there is one, have almost no CPU for the first three
+    /// minutes.
     LateRoom,
-    /// The databases are new, and all zones but two are cordoned at first. So members wait.
+    /// The databases without local disks are new, and all zones but two are cordoned for the first
+    /// three minutes. So members wait for a safer node.
     ClosedZones,
 }
 
@@ -89,8 +91,8 @@ fn shrink(node: &mut api::Node) -> (Instant, Act) {
     (Instant(0).plus(ROOM_AFTER), restore)
 }
 
-/// Cordons a node unless it is in one of the first two zones. Returns the action that
-/// uncordons it later.
+/// Cordons a node, and returns the action that uncordons it later. Does nothing and returns None
+/// for a node in one of the first two zones.
 fn cordon_beyond_two_zones(node: &mut api::Node) -> Option<(Instant, Act)> {
     node.metadata.labels.get(ZONE).filter(|zone| !["zone-0", "zone-1"].contains(&&***zone))?;
     let restore = Act::Restore(Box::new(node.clone()));

@@ -81,8 +81,7 @@ impl World<'_> {
         }
     }
 
-    /// Returns the error with which a fault fails a list or the start of a watch, if
-    /// a fault occurs.
+    /// Decides whether a fault fails this list or this start of a watch. Returns the error if so.
     fn list_fails(&mut self, kind: Kind, request: &Request) -> Option<Failure> {
         let watch = matches!(request, Request::Watch { .. });
         if watch && self.refused_starts > 0 && !self.healed {
@@ -106,7 +105,9 @@ impl World<'_> {
         })
     }
 
-    /// A page of a consistent list.
+    /// Returns the first page of a consistent list, or the page that the continue `token` names.
+    /// Returns a refusal if the token has expired, or if a new list is asked of an API server that
+    /// is cut off from etcd.
     fn page(
         &mut self,
         kind: Kind,
@@ -185,7 +186,8 @@ impl World<'_> {
         self.pump(id);
     }
 
-    /// The watch cache of a replica takes in what was written up to a revision.
+    /// Advances the watch cache of the API server `replica` to a revision, and sends the new events
+    /// to its watches. If that server is cut off from etcd, this is postponed until it is back.
     pub(super) fn apply(&mut self, replica: usize, revision: u64) {
         let cut_off_until = self.replicas[replica].cut_off_until;
         if self.now < cut_off_until {

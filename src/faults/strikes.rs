@@ -182,8 +182,9 @@ impl World<'_> {
         }
     }
 
-    /// Decides with a probability of `permille` in a thousand that a process ends, and
-    /// returns how it ends.
+    /// Decides with a probability of `permille` in a thousand that a process ends, and returns how
+    /// it ends. Returns None otherwise, and always if the run has no crashes or the faults have
+    /// ended.
     pub(super) fn maybe_end(&mut self, permille: u64) -> Option<ProcessEnd> {
         if !self.strikes_at(Fault::Crash, permille) {
             return None;
@@ -265,8 +266,8 @@ impl World<'_> {
         let alone = self.plan.seats == 1;
         let dice = self.fault_dice(Fault::Clock);
         let permille = dice.range(least, most);
-        // Only the clock of a single process jumps. No time would pass for other processes, and a
-        // leader election does not tolerate that.
+        // A clock jumps only in a run with a single process. With several, no time would pass for
+        // the others, and a leader election does not tolerate that.
         let jumps = alone && dice.permille(300);
         let jump = if jumps { dice.millis(1_000, 3_600_000) } else { Duration::ZERO };
         let now = self.now;

@@ -51,8 +51,8 @@ const REMOVED_MS: (u64, u64) = (1_500, 3_000);
 pub struct Scale {
     /// The tenant creates its pods within this time from the start.
     within: Duration,
-    /// The number of pods if a webhook refuses their bindings, and if it delays them. With a slow
-    /// webhook, the scheduler has many bindings in flight.
+    /// How many pods the tenant creates if its webhook refuses bindings (`refused`), and if it
+    /// delays them (`slow`). With a slow webhook, the scheduler has many bindings in flight.
     refused: (u64, u64),
     slow: (u64, u64),
     /// The number of pods that have the maximum size.
@@ -119,12 +119,14 @@ impl TenantBehavior {
     }
 }
 
-/// Whether every write to the pod would make it larger than the API server allows.
+/// Whether the pod stands in for one of the maximum size, so that the API server refuses writes to
+/// it.
 pub fn is_full(pod: &api::Pod) -> bool {
     pod.metadata.labels.contains_key(FULL)
 }
 
-/// Whether the pod can never be bound, however much room there is.
+/// Whether the pod can never be bound, because it has the maximum size or names a scheduler that
+/// does not exist.
 pub fn is_hopeless(pod: &api::Pod) -> bool {
     is_full(pod) || &*pod.spec.scheduler_name == NOBODY
 }

@@ -63,7 +63,8 @@ pub fn run(
     })
 }
 
-/// Plans a cluster with room for all pods, one process, and small pods in several namespaces.
+/// Plans a cluster with room for all pods, one process, and small pods in several namespaces. Adds
+/// the tenant if `faults` includes it.
 pub fn plan(seed: u64, scope: &Scope, faults: FaultSet) -> RunPlan {
     let mut dice = Dice::new(seed, "timed plan");
     let nodes: Vec<api::Node> = (0..dice.range(3, 8)).map(roomy).collect();

@@ -1,5 +1,5 @@
-//! The timestamps on which members base their wait for a safer node, and how long the check of L1
-//! allows such a wait.
+//! Provides the timestamps of objects, and extends the deadline of L1 while a member stays pending
+//! on purpose to wait for a safer node.
 
 use std::time::Duration;
 
@@ -33,8 +33,8 @@ impl World<'_> {
     }
 }
 
-/// The end of the wait that the pod's annotation announces, but at most `WAIT_MAX` after the
-/// pod's creation.
+/// The end of the wait that the pod's annotation announces, but at most `WAIT_MAX` after the pod's
+/// creation. Returns None if the pod announces no wait.
 fn end_of_wait(pod: &api::Pod) -> Option<Timestamp> {
     let text = pod.metadata.annotations.get("quorate.dev/wait")?;
     let wait: Value = serde_json::from_str(text).ok()?;

@@ -21,8 +21,8 @@ pub const DO_NOT_EVICT: [(&str, &str); 2] = [
 ];
 
 const NODE_MILLI_CPU: i64 = 4_000;
-/// Of a thousand clusters, how many have an application that fills all nodes, and how many of its
-/// pods then stay pending.
+/// Of a thousand clusters, how many have an application with more pods than there is room for, and
+/// how many pods it has beyond the free CPU of the cluster.
 const BACKLOG_PERMILLE: u64 = 250;
 const BACKLOG_PENDING: usize = 6;
 /// The priority of urgent pods, which is higher than that of any member.
@@ -53,7 +53,7 @@ pub struct TestedDatabase {
     /// How many members must be up. With fewer, the database stops.
     pub needed: usize,
     pub disk: Disk,
-    /// Somebody has to unseal a member after each start.
+    /// Whether a person has to unseal a member after each start, as with Vault.
     pub is_sealed: bool,
     pub hazard: Option<Hazard>,
     /// Whether a budget limits evictions to one member at a time.
@@ -72,7 +72,7 @@ pub enum Disk {
     EmptyDir,
 }
 
-/// Why the readiness of members is not enough for a move.
+/// A reason why moving a member can harm its database even though all members are ready.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hazard {
     /// Members have no readiness probe, so they look ready before they work.
@@ -83,7 +83,7 @@ pub enum Hazard {
     StagedTemplate,
 }
 
-/// A ReplicaSet.
+/// A stateless application, which is simulated as a ReplicaSet.
 #[derive(Clone, Debug)]
 pub struct StatelessApp {
     pub name: Str,
@@ -106,7 +106,7 @@ enum Engine {
     Vault,
 }
 
-/// The free CPU of each node, in thousandths.
+/// The free CPU of each node, in millicores.
 type FreeCpu = BTreeMap<Str, i64>;
 
 impl Workloads {
@@ -148,13 +148,13 @@ impl Workloads {
         Self { databases, stateless, has_placeholders, has_autoscaler, broken_node }
     }
 
-    /// The database of a member.
+    /// The database to which a pod belongs. Returns None if the pod is not a member.
     pub fn database_of(&self, pod: &api::Pod) -> Option<&TestedDatabase> {
         let owner = pod.metadata.controller()?;
         self.databases.iter().find(|database| database.name == owner.name)
     }
 
-    /// The ReplicaSet of a stateless pod.
+    /// The stateless application to which a pod belongs, if any.
     pub fn app_of(&self, pod: &api::Pod) -> Option<&StatelessApp> {
         let owner = pod.metadata.controller()?;
         self.stateless.iter().find(|app| app.name == owner.name)
@@ -180,7 +180,8 @@ impl TestedDatabase {
         member
     }
 
-    /// The claim of a member. It is bound if the database exists from the start.
+    /// The claim of a member, which is bound if the database exists from the start. Returns None if
+    /// the database keeps its data in an `emptyDir`.
     pub fn claim(&self, ordinal: usize) -> Option<api::PersistentVolumeClaim> {
         let name = self.name_of(ordinal);
         let mut data = claim(&format!("data-{name}")).class(self.class()?);
@@ -190,7 +191,8 @@ impl TestedDatabase {
         Some(data.build())
     }
 
-    /// The volume that a member has from the start.
+    /// The volume that a member has from the start. Returns None if the database is created later,
+    /// or keeps its data in an `emptyDir`.
     pub fn volume(&self, ordinal: usize) -> Option<api::PersistentVolume> {
         let name = self.name_of(ordinal);
         let labels = &self.nodes.get(ordinal)?.metadata.labels;
@@ -336,8 +338,8 @@ impl StatelessApp {
         Some(budget(&self.name, &self.template, self.max_unavailable?))
     }
 
-    /// Generates a stateless application. Repair may displace the pods of numbers 0 to 2. Each
-    /// later one has a reason why its pods must stay.
+    /// Generates a stateless application. If `number` is 0 to 2, repair may displace its pods. With
+    /// a higher `number`, its pods get a reason why they must stay, such as a high priority.
     fn new(number: u64, dice: &mut Dice) -> Self {
         let name = format!("web{number}");
         let mut template = sized(&name, dice.range(1, 3) * 500)
@@ -423,7 +425,8 @@ pub fn urgent_pod(name: &str, milli_cpu: u64, node: Option<&str>) -> api::Pod {
         .build()
 }
 
-/// Fills some zones to the brim, and puts at most one pod on each node of the others.
+/// Places the pods of `apps`: fills the nodes of some zones until they are full or nearly so, and
+/// puts at most one pod on each node of the other zones.
 fn fill_zones(
     apps: &mut [StatelessApp],
     nodes: &[api::Node],

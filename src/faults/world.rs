@@ -98,7 +98,8 @@ pub struct World<'a> {
     pub(super) observer: Observer,
     /// The phases in which a pod has been disturbed on purpose.
     pub(super) aimed: BTreeSet<PhaseName>,
-    /// Until this time, pods may stay pending although they fit: see `let_pods_wait`.
+    /// Until this time, pods may stay pending although they fit on a node, for example while they
+    /// wait for a volume. `let_pods_wait` extends it.
     pub(super) may_wait_until: Instant,
     /// For the uid of each moved member: when its Move was stored with the phase `Evicting`, and
     /// the target node.
@@ -119,10 +120,11 @@ pub(super) struct Seat {
     pub held: Option<Vec<WorldEvent>>,
     /// When the process takes its next turn.
     pub turn_at: Option<Instant>,
-    /// The length of a planned pause. It begins after the process's next decision, before the
-    /// calls are sent.
+    /// The length of a planned pause, if there is one. The pause begins after the process next
+    /// decides on calls, and before it sends them.
     pub pauses: Option<Duration>,
-    /// After how many more calls the process ends, and whether it is killed or asked to stop.
+    /// After how many more calls the process ends, and whether it is killed or asked to stop. None
+    /// if no end is planned.
     pub ends_after: Option<(u64, ProcessEnd)>,
 }
 
@@ -413,8 +415,8 @@ impl<'a> World<'a> {
             delivered.into_iter().for_each(|kind| mirror.told(kind));
         }
         self.checker.note_choices(seat, host.process.scheduler().cache());
-        // Skip a process that is stopping: it still receives events, but its scheduler no longer
-        // runs to update its tables.
+        // Do not check S27 for a process that is stopping: it still receives events, but its
+        // scheduler no longer runs to update its tables.
         if self.stray_entry.is_none() && host.stops_since.is_none() {
             self.stray_entry = stray_entry(host.process.scheduler(), own);
         }

@@ -34,8 +34,9 @@ impl BindingDelays {
         }
     }
 
-    /// Checks T1 by comparing these delays with those of a run without the tenant. Message times
-    /// differ between the runs, so the baseline is the slowest pod of the run without the tenant.
+    /// Checks T1 by comparing these delays with those of a run `without` the tenant, and returns
+    /// the violation, if any. Message times differ between the runs, so the baseline is the slowest
+    /// pod of the run without the tenant.
     pub fn broken_beside(&self, without: &Self) -> Option<Broken> {
         let usual = without.took.values().max().copied().unwrap_or_default();
         let most = usual * TIMES_MAX + MORE_MAX;

@@ -15,8 +15,9 @@ use crate::faults::scene::{Scene, is_node_ready, is_up};
 use crate::faults::workloads::{Disk, TestedDatabase, Workloads};
 use crate::model::{PodKey, Str};
 
-/// Returns the violation of L7 or L8 that the cluster would show if repair did nothing more.
-/// Returns None if repair is finished.
+/// Returns the violation of L7 or L8 that the cluster would show if repair did nothing more, or
+/// None if there is none. L8 is checked only if repair is on (`has_repair`) and all nodes are
+/// ready.
 pub fn unfinished_repair(
     workloads: &Workloads,
     history: &History,
@@ -76,7 +77,8 @@ struct Search<'a> {
 
 impl<'a> Search<'a> {
     /// Finds a member and a node to which it could go so that its database survives the loss of any
-    /// zone. Returns the member and a description of the node.
+    /// zone. Returns the member and a description of the node, or None if the database needs no
+    /// repair or has no easy one.
     fn easy_repair(&self, database: &TestedDatabase) -> Option<(&'a api::Pod, String)> {
         let members: Vec<&api::Pod> = self.history.siblings(&database.template).collect();
         let down = members.iter().filter(|pod| !is_up(pod, &self.history.nodes));
@@ -110,7 +112,8 @@ impl<'a> Search<'a> {
             return (!self.is_contested(&self.scene, member, node)).then(|| node.to_string());
         }
 
-        // A pending stateless pod could take the room each time that an eviction frees it.
+        // Expect no eviction while a stateless pod is pending: that pod could take the room each
+        // time that an eviction frees it.
         let mut pending = self.history.pods.values().filter(|pod| pod.spec.node_name.is_empty());
         if pending.any(|pod| self.workloads.app_of(pod).is_some()) {
             return None;
@@ -124,7 +127,8 @@ impl<'a> Search<'a> {
             let mut others = self.history.nodes.keys().filter(|other| other.name != *node);
 
             self.workloads.app_of(pod).is_some_and(|app| app.max_unavailable.is_none())
-                // If the node had room for the pod twice, its replacement could return there.
+                // Skip a pod whose replacement would fit beside it, and so could return to this
+                // node.
                 && self.scene.refuses(pod, node).is_some()
                 && must_stay(pod, member.priority()).is_none()
                 && without.refuses(member, node).is_none()

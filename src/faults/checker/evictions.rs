@@ -8,8 +8,8 @@ use crate::faults::scene::{PodOnNode, Scene};
 use crate::model::{PodKey, Str};
 
 impl Checker {
-    /// Checks that a victim still exists and is not terminating, and that a pod with a higher
-    /// priority waits for the victim's room and can use it.
+    /// Checks that, as far as the process knows, a victim still exists and is not terminating, and
+    /// that a pod with a higher priority needs the victim's room and can use it.
     pub(super) fn check_eviction(
         &mut self,
         process: usize,
@@ -54,7 +54,8 @@ impl Checker {
         }
         let has_room = |pod: &&api::Pod| {
             let mut placed = self.placed(process, &pod.metadata.uid, mirror, history);
-            // A member that is moving away keeps its room on the old node, so count it there.
+            // A member that is moving away may still have its room on the old node, and so may a
+            // restarted member whose hold was denied. Both count there as doubtful.
             let moves = history.moves.values().filter(|plan| plan.status.phase.is_active());
             let moving = moves.filter(|plan| plan.spec.from == *node);
             let members = moving.filter_map(|plan| mirror.pods.get(&plan.pod()));
@@ -81,8 +82,8 @@ impl Checker {
         self.report("S14", text, &about.each_ref().map(|name| &**name));
     }
 
-    /// Why the pod does not fit on the node, even if all pods of lower priority leave it. Returns
-    /// None if the pod would fit.
+    /// Why the pod does not fit on the node `name`, even if all pods of lower priority leave it.
+    /// Returns None if the pod would fit, as far as the process knows.
     fn obstacle(
         &self,
         process: usize,

@@ -23,7 +23,8 @@ const HOLDS_MAX: usize = 384;
 /// What the checker remembers about preemption, by process and by the uid of the pending pod.
 #[derive(Debug, Default)]
 pub struct PreemptionRecord {
-    /// The pods that have been nominated, and for which no victim has been evicted since.
+    /// The pods that have been nominated, and for which no round of preemption has been counted
+    /// since.
     nominated: BTreeSet<(usize, Str)>,
     /// When the first victim of each round of preemption was deleted.
     rounds: BTreeMap<(usize, Str), Vec<Instant>>,
@@ -39,8 +40,8 @@ impl PreemptionRecord {
         self.nominated.insert((process, uid.clone()));
     }
 
-    /// Whether the process still keeps `pod` out of the room on `node` that belongs to a restarted
-    /// member whose hold was denied.
+    /// Whether the process still keeps `pod` out of the room that the restarted `member` had on
+    /// `node`, although the API server denied the member's hold.
     pub(super) fn keeps_room(&self, process: usize, member: &Pod, node: &Str, pod: &Pod) -> bool {
         let mut kept = self.kept.get(&process).into_iter().flatten().flatten();
         member.spec.node_name.is_empty()
@@ -95,8 +96,8 @@ impl Checker {
         }
     }
 
-    /// The pairs of pod and node that a process had chosen during its last turn, or for which
-    /// it sees a hold.
+    /// Returns pairs of a pod and a node: the nodes that a process had chosen before or after its
+    /// last turn, and the nodes on which it sees a hold for a member.
     pub(super) fn held_places<'a>(
         &'a self,
         process: usize,
@@ -109,9 +110,9 @@ impl Checker {
         chosen.map(|(key, node)| (key.clone(), node)).chain(shown).collect()
     }
 
-    /// S20: counts the rounds of preemption when a process deletes a victim. A victim is counted
-    /// only if exactly one pod waits for its room. `now` is on the clock of the process, because
-    /// the process cannot notice that its clock has jumped.
+    /// S20: counts a round of preemption when the first victim after a nomination is deleted. `key`
+    /// names the victim, which is ignored unless exactly one pod waits for its room. `now` is on
+    /// the clock of the process, because the process cannot notice that its clock has jumped.
     pub fn preempted(&mut self, process: usize, key: &PodKey, history: &History, now: Instant) {
         let Some(victim) = history.pods.get(key) else { return };
         let waiting = history.pods.values().filter(|pod| {

@@ -12,9 +12,11 @@ use crate::faults::pods::{FOREIGN, OURS, is_placeholder};
 use crate::faults::scene::{ResourceSum, holds, is_ready};
 use crate::model::{PodKey, Str};
 
-/// How often in a row a useless hold may be renewed. It may have become useless just before.
+/// How often in a row a useless hold may be renewed. One renewal is allowed, because the hold may
+/// have become useless only a moment before.
 const RENEWALS_MAX: u32 = 1;
-/// How often in a row a hold may be renewed while its member has no pod. This lasts about a minute.
+/// How often in a row a hold may be renewed while its member has no pod, and no other member is
+/// down or leaving. These renewals take about a minute.
 const RENEWALS_WITHOUT_MEMBER_MAX: u32 = 13;
 
 #[derive(Debug, Default)]
@@ -84,7 +86,8 @@ impl Checker {
     }
 }
 
-/// What is wrong with the hold of a restarting member, and how often it may still be renewed.
+/// Returns what is wrong with a hold that keeps room for the successor of a pod, and how often in a
+/// row it may be renewed with that flaw. Returns None if no flaw is found, or for other holds.
 fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<(&'static str, u32)> {
     let room = HeldRoom::of(hold).filter(|room| !room.predecessor.is_empty())?;
     let offered = ResourceSum::of_node(mirror.nodes.get(&PodKey::new("", room.node.clone()))?);

@@ -27,7 +27,9 @@ pub struct RepairRecord {
     /// The databases and stateless applications of the run. None if the cluster has none.
     pub workloads: Option<Arc<Workloads>>,
     pub counts: RepairCounts,
-    /// How often a Move was written, a placeholder was created, or a pod of a workload changed.
+    /// How often a Move was written, a placeholder was created, or a pod of a workload was created,
+    /// bound, marked for deletion or changed its readiness. While this number stays, repair is
+    /// idle.
     pub changes: u64,
     /// Whether the faults have ended.
     pub is_healed: bool,
@@ -35,7 +37,8 @@ pub struct RepairRecord {
     removed: BTreeMap<PodKey, Removal>,
     /// The uid of the last pod of each member that a move has evicted.
     last_evicted: BTreeMap<PodKey, Str>,
-    /// For each pod that a process has decided to remove, the members that it knew to be down.
+    /// For the uid of each member that a process has decided to preempt, the other members that the
+    /// process knew to be down.
     known_down: BTreeMap<Str, BTreeSet<PodKey>>,
     /// The uids of the pods whose eviction a stored Move has announced, with that Move.
     announced: BTreeMap<Str, Arc<api::Move>>,
@@ -125,7 +128,7 @@ impl Checker {
 }
 
 impl RepairRecord {
-    /// Whether a move may hold room on this node.
+    /// Whether this node is the target of a move that has not ended, and so may hold room for it.
     pub(super) fn is_target(&self, node: &Str) -> bool {
         self.targets.values().any(|target| target == node)
     }
@@ -221,7 +224,8 @@ impl RepairRecord {
         Ok(())
     }
 
-    /// Checks the removal of a pod against the real state of the cluster at that moment.
+    /// Records that Quorate evicts or preempts a pod. If the pod is a member, checks S15 to S17
+    /// against the real state of the cluster at that moment.
     fn removes(&mut self, removal: Removal, key: &PodKey, history: &History) -> Verdict {
         let workloads = self.workloads.clone().unwrap_or_default();
         let Some(pod) = history.pods.get(key) else { return Ok(()) };
@@ -320,7 +324,8 @@ impl RepairRecord {
     }
 }
 
-/// Why a pod must not be displaced for a member with this priority.
+/// Why a pod must not be displaced for a member with this priority. Returns None if nothing in the
+/// pod forbids that. Budgets are not checked here.
 pub(super) fn must_stay(pod: &api::Pod, priority: i32) -> Option<&'static str> {
     let has_annotation = |(key, value): &(&str, &str)| {
         pod.metadata.annotations.get(*key).is_some_and(|found| **found == **value)

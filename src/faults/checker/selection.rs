@@ -13,8 +13,9 @@ impl Checker {
         self.check_elsewhere(sent.process, claim, node, history);
     }
 
-    /// S13: checks that a claim is assigned only to a node for which its driver reports enough
-    /// storage. This also applies if the write is repeated.
+    /// S13: checks that the claim `key` is assigned only to a node for which its driver reports
+    /// enough storage, as far as the process knows. This is checked again each time that the
+    /// process repeats the call that assigns the claim.
     fn check_room(&mut self, sent: Wanted<'_>, key: &PodKey, node: &Str) {
         let Some(mirror) = self.mirrors.get(&sent.process) else { return };
         let claim = mirror.claims.get(key);
@@ -29,8 +30,8 @@ impl Checker {
     }
 
     /// S12: checks that a claim is not assigned to this node while a binding of its pod to another
-    /// node can still succeed. Unsent bindings of an earlier leader are ignored: S6 checks that it
-    /// sends none after a pause.
+    /// node can still succeed. A binding that an earlier leader has decided but not sent is
+    /// ignored: S6 checks that it is never sent.
     fn check_elsewhere(&mut self, process: usize, claim: &PodKey, node: &Str, history: &History) {
         let mut elsewhere = self.posts.iter().filter(|post| {
             let pod = history.pods.get(&post.key);

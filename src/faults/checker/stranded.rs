@@ -22,11 +22,12 @@ use crate::model::{PodKey, Str};
 pub struct OrderRecord {
     /// Whether Quorate runs with an empty `--hold-namespace=`, which turns holds off.
     pub is_without_holds: bool,
-    /// The orders for volumes, by the name of the claim.
+    /// The latest request for a volume that Quorate has made for each claim, by the claim's name.
     open: BTreeMap<PodKey, VolumeOrder>,
     /// The members for which the API server has refused a hold.
     refused: BTreeSet<PodKey>,
-    /// The uids of the other scheduler's pods whose bindings took longer than Quorate waits.
+    /// The uids of the other scheduler's pods whose bindings may have arrived after Quorate had
+    /// stopped waiting for bindings that were decided without seeing its hold.
     late: BTreeSet<Str>,
 }
 
@@ -40,7 +41,8 @@ struct VolumeOrder {
     known: BTreeSet<Str>,
     /// The allocatable resources of the node, as the process knew them.
     offered: ResourceSum,
-    /// Whether the process knew that the pod no longer fitted on the node.
+    /// Whether the process already knew, when it ordered the volume, that the pod no longer fitted
+    /// on the node.
     was_full: bool,
     /// The uids of the pods that were bound to the node later, while the member still fitted beside
     /// them. A hold does not keep such pods out.
@@ -56,8 +58,9 @@ impl OrderRecord {
         self.late.insert(uid.clone());
     }
 
-    /// Whether `rival` is a pod of the other scheduler that Quorate could have kept off the node,
-    /// or could have seen before it ordered the volume.
+    /// Whether Quorate is to blame if `rival` takes the member's room. It is if `rival` belongs to
+    /// the other scheduler, and either a hold should have kept it off the node, or Quorate knew of
+    /// it and still ordered the volume for a full node.
     fn is_avoidable(&self, order: &VolumeOrder, member: &api::Pod, rival: &api::Pod) -> bool {
         let uid = &rival.metadata.uid;
         if rival.spec.scheduler_name != FOREIGN || order.harmless.contains(uid) {
@@ -70,9 +73,9 @@ impl OrderRecord {
         can_hold && rival.priority() <= member.priority() && !self.late.contains(uid)
     }
 
-    /// Whether the member would not fit even without the pods that Quorate could have avoided. In
-    /// that case, the member's hold ends once it has its volume, and other pods may take the
-    /// remaining room.
+    /// Whether the member would not fit on the node of the order even without the pods that Quorate
+    /// could have avoided. In that case, the member's hold ends once it has its volume, and other
+    /// pods may take the remaining room.
     fn is_lost_anyway(
         &self,
         order: &VolumeOrder,
@@ -233,8 +236,8 @@ impl VolumeOrder {
     }
 }
 
-/// Whether the object still has the version that the write requires. This is false for the
-/// repetition of a write that has succeeded.
+/// Whether the claim or the volume still has the version that `write` requires. This is false if
+/// `write` repeats a call that has already succeeded.
 fn may_land(write: &Write, history: &History) -> bool {
     let (meta, version) = match write {
         Write::SelectNode { claim, resource_version, .. } => {

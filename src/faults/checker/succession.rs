@@ -28,8 +28,8 @@ impl Checker {
     }
 
     /// Checks a process when it releases its lease, after which another process may lead at once.
-    /// No binding of this process may still be able to succeed, and the process must know the
-    /// outcome of each one.
+    /// No binding that this process has sent may still be able to succeed or have an unknown
+    /// outcome.
     pub fn released(&mut self, process: usize, history: &History) {
         let mut posts = self.posts.iter().filter(|post| post.process == process && post.left);
         let late = posts.find(|post| post.may_land(history));
@@ -43,8 +43,9 @@ impl Checker {
         }
     }
 
-    /// A binding whose outcome the process does not know: it has no answer, it has not seen the pod
-    /// change since, and no write has made sure that the binding is never carried out.
+    /// Returns a binding whose outcome the process does not know, if there is one: the process has
+    /// no answer and has not seen the pod change, and no other write has made the binding
+    /// impossible.
     fn unsettled(&self, process: usize, history: &History) -> Option<&Post> {
         let mirror = self.mirrors.get(&process)?;
         let calls = (process, EffectId(0))..(process + 1, EffectId(0));

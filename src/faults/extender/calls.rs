@@ -10,11 +10,12 @@ use crate::scheduler::{EffectId, Op, Outcome, Reply};
 /// Of a thousand requests to the extender, how many fail, and also how many get a slow answer.
 const TROUBLE_PERMILLE: u64 = 100;
 /// Of a thousand requests to the extender, how many pause the leader until it has lost its lease.
+/// This happens only in runs with a leader election.
 const LAST_PERMILLE: u64 = 10;
 
 impl World<'_> {
-    /// Schedules the extender's answer to a request that a process sends. The answer can be
-    /// slow or an error.
+    /// Schedules the extender's answer to the call `id`, which asks about `nodes` for the pod
+    /// `uid`. The answer can be slow or an error.
     pub(in crate::faults) fn consult(&mut self, who: Who, id: EffectId, uid: &Str, nodes: &[Str]) {
         let is_healed = self.healed;
         let Some(model) = &mut self.extender else { return };
