@@ -20,7 +20,7 @@ use crate::plugins::usable::usable_nodes;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 use crate::steps::{Action, Step};
 
-/// The most changes that an explanation suggests.
+/// The most changes that [`unblock`] returns for one pod.
 const CHANGES_MAX: usize = 10;
 
 /// What a change does to the cluster, the least destructive first.
@@ -125,8 +125,9 @@ pub(super) fn unblock(
         let tried = proposals.into_iter().filter_map(|it| tried(question, pod, verdict, it, copy));
         found.extend(tried.map(|it| (it.advice.effort, suggestion(question, pod, verdict, it))));
     }
-    // If nothing was found, or only advice that gives up the data, also name the node that is
-    // closest to fitting. Repairing the node of a volume is better than losing the volume.
+    // Name the node that is closest to fitting if no advice was found. Also do so if all advice
+    // gives up the data, and several plugins refuse each node that reaches the volume. Repairing
+    // such a node is better than losing the volume.
     let is_barred = home.as_ref().is_some_and(|home| have_several_causes(home, verdicts));
     if found.iter().all(|(effort, _)| is_barred && *effort == Effort::Volume) {
         let effort = if home.is_some() { Effort::Node } else { Effort::Unknown };
@@ -169,7 +170,8 @@ fn narrower(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Impact, Su
 }
 
 /// Tests a proposal to add a node on a copy of the cluster. If the pod would not fit on the new
-/// node, returns the proposal with its fallback text, or None if it has no fallback.
+/// node, returns the proposal with its fallback text, or None if it has no fallback. In all other
+/// cases, returns the proposal with its own text.
 fn tried(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -201,8 +203,8 @@ fn join_alternatives(found: &mut Vec<(Impact, SuggestedChange)>) {
 }
 
 /// For a member that finds all nodes full, proposes to make room only on the safest nodes, because
-/// room next to another member would leave the database unsafe. Returns None if all nodes are
-/// equally safe.
+/// room next to another member would leave the database unsafe. Returns None if the plugin's usual
+/// advice applies: `verdict` is not about room, or safety makes no difference between the nodes.
 fn safest_room(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -339,8 +341,9 @@ fn suggestion(
     SuggestedChange { warning, ..change }
 }
 
-/// Returns a warning if a change makes fewer nodes usable than the database has members without a
-/// node, so that those members would have to share nodes.
+/// Returns a warning if a change would open fewer `nodes` than the database has members without a
+/// node, so that those members would have to share nodes. A pod whose volume already ties it to
+/// some nodes gets no warning.
 fn crowding(question: &ExplainQuestion<'_>, pod: &PodInfo, nodes: usize) -> Option<String> {
     let view = question.view;
     let membership = view.memberships(pod).into_iter().find(|membership| membership.voter)?;
@@ -358,8 +361,8 @@ fn crowding(question: &ExplainQuestion<'_>, pod: &PodInfo, nodes: usize) -> Opti
     })
 }
 
-/// The fallback if no single change is enough: lists all that is wrong with the node that the
-/// fewest plugins refuse.
+/// Returns the fallback advice for a pod that no single change helps. It takes the node in `among`
+/// that the fewest plugins refuse, and lists all their reasons.
 fn closest(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

@@ -122,8 +122,8 @@ fn free_size(question: &ExplainQuestion<'_>, class: &Str) -> Option<String> {
     free.map(|volume| &volume.size).min().map(|size| size.canonical())
 }
 
-/// Returns why an unbound claim gets no volume. Returns None if it has one, or only waits for its
-/// pod to be scheduled.
+/// Returns why an unbound claim gets no volume. Returns None if the claim has a volume, or if its
+/// class has `WaitForFirstConsumer`, so that the claim waits for its pod to be scheduled.
 fn problem(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<ClaimProblem> {
     let volumes = question.view.volumes().shown();
     let name = &claim.key.name;
@@ -181,7 +181,8 @@ fn classes<'a>(question: &ExplainQuestion<'a>) -> Vec<&'a Str> {
 }
 
 /// Advice for a claim whose StorageClass does not exist. The name may be a typo, but a claim's
-/// class cannot be changed, so the advice is to copy a similar class under that name.
+/// class cannot be changed. So the advice is to copy an existing class under that name, preferably
+/// one with a similar name.
 fn missing_class(claim: &ClaimInfo, classes: &[&Str]) -> ClaimProblem {
     let class = &claim.class;
     let names = || classes.iter().map(|class| &***class);

@@ -16,7 +16,8 @@ pub(super) const PODS_NAMED_MAX: usize = 3;
 pub(super) struct Conflict {
     pub pod: Arc<PodInfo>,
     pub node: NodeIndex,
-    /// The label of the domains that the two must not share.
+    /// The `topologyKey` of the anti-affinity: the two pods must not run on nodes that have the
+    /// same value for this label.
     pub key: Str,
 }
 
@@ -52,7 +53,8 @@ pub(super) fn conflicts(view: &View<'_>, pod: &PodInfo, nodes: &NodeSet) -> Vec<
     found
 }
 
-/// Returns the word for the domain that the pod must not share with these pods, such as `zone`.
+/// Returns the word for the domain that the pending pod must not share with these pods, such as
+/// `zone`. It is `node` if all conflicts are about single hosts, and None if there is no conflict.
 pub(super) fn domain_name(others: &[Conflict]) -> Option<&str> {
     match others.iter().map(|other| &*other.key).min_by_key(|key| *key == HOST)? {
         HOST => Some(NODE),

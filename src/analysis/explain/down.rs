@@ -76,7 +76,7 @@ fn change(
 }
 
 /// Explains a pod that is not ready although all its containers run: its server is sealed, or its
-/// database has no quorum. Returns None if a container does not run, since that is then the cause.
+/// database has no quorum. Returns None if neither is the case, or if a container does not run.
 fn of_running_pod(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     if !all_containers_run(question.pod) {
         return None;

@@ -30,8 +30,9 @@ struct OwnerEdit<'a> {
     running: Vec<Str>,
 }
 
-/// Returns the text and the steps that apply `patch`, a JSON Merge Patch of the pod's spec, through
-/// the pod's owner. If no command can apply the patch, a step opens the owner in an editor.
+/// Returns the text and the steps that apply `patch`, a JSON Merge Patch of the pod's spec. If
+/// Quorate cannot patch the owner's template, the steps add tolerations to the pod itself, open the
+/// owner in an editor, or only tell a person what to do.
 pub(super) fn edited(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -75,7 +76,8 @@ pub(super) fn stateful_set<'a>(question: &ExplainQuestion<'a>) -> Option<&'a Wor
         .map(|set| &set.spec)
 }
 
-/// The other pods of the same controller that the API server has.
+/// Returns the other pods with the same controller as the explained pod. Pods without a phase, such
+/// as those derived from manifests, are left out.
 pub(super) fn siblings<'a>(
     question: &ExplainQuestion<'a>,
 ) -> impl Iterator<Item = &'a Pod> + Clone {
@@ -91,7 +93,8 @@ pub(super) fn siblings<'a>(
 
 impl OwnerEdit<'_> {
     /// Returns the steps that patch a StatefulSet's template. A rolling update would restart a
-    /// healthy member while this one is pending, so the steps pause it until all pods are ready.
+    /// healthy member while this one is pending. So if other pods have nodes, the steps pause the
+    /// update until all pods are ready.
     fn stateful_set(&self, text: &str, patch: &Value) -> Vec<Step> {
         let spec = stateful_set(self.question);
         let strategy = spec.and_then(|spec| spec.update_strategy.clone());
@@ -161,7 +164,8 @@ impl OwnerEdit<'_> {
         Step::new(Action::Manual { hints: vec![command] }, text)
     }
 
-    /// The pods of the owner that have no node.
+    /// Returns the explained pod, followed by the other pods of its controller that have no node.
+    /// The list has at most `EVICTIONS_MAX` pods.
     fn pending(&self) -> Vec<&Pod> {
         let others = self.question.objects.pods.iter().filter(|pod| {
             pod.spec.node_name.is_empty()
@@ -245,7 +249,8 @@ pub(super) fn exists(pod: &PodInfo) -> bool {
     pod.stored_uid().is_some()
 }
 
-/// Evicts a pod that has no node, or that does not run there.
+/// Returns the step that evicts a pod which is pending, or does not run on its node. `to` is the
+/// node that its replacement is expected to get, if that is known.
 pub(super) fn evict(pod: &Pod, to: Option<Str>) -> Step {
     Step::evict(&pod.key(), PodInfo::of_object(pod).stored_uid(), None, to)
 }

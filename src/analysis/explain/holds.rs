@@ -85,14 +85,14 @@ pub(super) fn booked_room(
     Some(SuggestedChange::new(NAME, cause, vec![wait.with([describe("pod", &other.key)])], 1))
 }
 
-/// Returns the steps that delete a member's holds. They must run before kube-scheduler gets the
-/// member's next pod.
+/// Returns the steps that delete a member's hold pods. These steps must run before kube-scheduler
+/// gets the member's next pod.
 pub(super) fn deletions(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Vec<Step> {
     let own = holds(question).filter(|(_, room)| room.member == pod.key);
     own.map(|(hold, _)| deletion(hold)).collect()
 }
 
-/// The holds that have a node.
+/// Returns the hold pods that are nominated for a node, each with the room that it reserves.
 fn holds<'a>(question: &ExplainQuestion<'a>) -> impl Iterator<Item = (&'a Pod, HeldRoom)> {
     let pods = question.objects.pods.iter().filter(|pod| {
         pod.metadata.labels.contains_key(HOLD) && !pod.status.nominated_node_name.is_empty()

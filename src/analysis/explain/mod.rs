@@ -113,7 +113,8 @@ pub struct Explanation {
     /// counts as ready although its server (such as Vault) is sealed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) warning: Option<String>,
-    /// The pod that must be ready before this one is created, if that is its first obstacle.
+    /// The name of the pod with a lower ordinal that must be ready before the StatefulSet creates
+    /// this one. It is set only if the first advice is about that wait.
     #[serde(skip)]
     pub(crate) awaits: Option<Str>,
     /// What keeps the pod out of each zone.
@@ -174,7 +175,7 @@ impl Explanation {
     }
 }
 
-/// What the filters say about a pod.
+/// A pod, with the result of running all filters for it.
 struct Attempt {
     pod: PodInfo,
     feasible: Vec<NodeIndex>,
@@ -269,7 +270,8 @@ pub(crate) fn explain_decision(
     Ok(Explanation { exposure, ..explanation })
 }
 
-/// The plugins of a profile, and the profile with their weights.
+/// The plugins of a scheduler profile, and the profile's settings, which give the weights of their
+/// scores.
 type Stages<'a> = (&'a Framework, &'a EffectiveProfile);
 
 fn filters_and_scores(

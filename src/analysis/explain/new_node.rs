@@ -22,8 +22,9 @@ const NAME: &str = "(new node)";
 pub(crate) struct ClusterCopy(RefCell<Option<Snapshot>>);
 
 impl ClusterCopy {
-    /// Whether the pod would fit on the new node that `plugin` advises. Returns true without a
-    /// trial if the input lacks the Node object to copy.
+    /// Whether the pod would fit on the new node that `plugin` advises, which is tried as a copy of
+    /// the node `new.like`. If `new.is_better`, a refusal by `plugin` itself is ignored. Returns
+    /// true without a trial if the input lacks the Node object to copy.
     pub(super) fn fits(
         &self,
         question: &ExplainQuestion<'_>,

@@ -18,7 +18,9 @@ use crate::plugins::node_needs::that_has;
 use crate::snapshot::{NodeSet, PodInfo};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 
-/// Returns advice for each obstacle that is the only reason why some nodes refuse the pod.
+/// Returns advice for three kinds of obstacles: the location of the pod's volume, anti-affinity,
+/// and a selected host that is gone. Each gets advice only if it is the only reason why some node
+/// refuses the pod.
 pub(super) fn obstacles(
     question: &ExplainQuestion<'_>,
     attempt: &Attempt,
@@ -51,7 +53,8 @@ pub(super) fn obstacles(
 }
 
 /// Returns the advice for a pod that anti-affinity keeps off these nodes: remove the conflicting
-/// pods, or add a node.
+/// pods, or add a node if members of databases block all of them. `can_move` says whether the pod
+/// could use a new node. Returns None if neither helps.
 fn pods_that_keep_away(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -92,7 +95,8 @@ fn pods_that_keep_away(
     Some((Effort::Node, SuggestedChange::new("", apart(view, &all)?, steps, 1).titled(text)))
 }
 
-/// Returns the advice for a pod whose node selector names a host that no longer exists.
+/// Returns the advice for a pending member whose node selector names a host that no longer exists.
+/// Returns None for other pods.
 fn lost_node(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -140,7 +144,8 @@ fn removal(question: &ExplainQuestion<'_>, other: &Conflict, all: &[Conflict]) -
     }
 }
 
-/// Returns the step that scales the pod's Deployment to `replicas`.
+/// Returns the step that scales the pod's Deployment to `replicas`, or None if the pod does not
+/// belong to a ReplicaSet.
 fn scale(pod: &PodInfo, replicas: usize) -> Option<Step> {
     let set = pod.template.owner.as_ref().filter(|owner| &*owner.kind == "ReplicaSet")?;
     let (deployment, _) = set.name.rsplit_once('-')?;

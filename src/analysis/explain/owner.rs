@@ -8,8 +8,9 @@ use crate::model::{PodKey, Str};
 use crate::snapshot::{Identity, PodInfo};
 use crate::steps::{Command, Step, guard};
 
-/// The object that a user edits to change a pod. Some operators write no owner references, so the
-/// preset of the database can name a custom resource that is above the topmost owner.
+/// Returns the object that a user edits to change a pod, which is normally its topmost owner. Some
+/// operators write no owner references, so a custom resource that the database's preset names can
+/// take its place. Returns None if the pod has no owner through which it can be changed.
 pub(super) fn owner_of(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<OwnerReference> {
     let groups = question.view.snapshot().groups();
     let top = *groups.owners(pod).last()?;
@@ -36,9 +37,9 @@ pub(super) fn owner_of(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<
     declaring.or_else(|| can_own_pods(top.group(), &top.kind).then(|| top.clone()))
 }
 
-/// Adds guards to steps that change the pod's owner, so that they fail if it is another object by
-/// then. If Argo CD or Flux manages the owner, notes that it must be suspended first: reverting
-/// part of the change could restart healthy members.
+/// Adds guards to steps that change the pod's owner, so that the steps fail if the owner has been
+/// replaced by then. If Argo CD or Flux manages the owner, notes that this tool must be suspended
+/// first: reverting part of the change could restart healthy members.
 pub(super) fn guarded(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -62,7 +63,7 @@ pub(super) fn guarded(
     steps
 }
 
-/// A warning if Helm or an operator undoes a change of the workload of a pod.
+/// Returns a warning if Helm or an operator may later undo a manual change of the pod's workload.
 pub(super) fn undone_later(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<String> {
     let owner = owner_of(question, pod)?;
     if pod.deployment().is_some() && owner.is_custom() {

@@ -51,9 +51,10 @@ pub(super) fn after_start(
     Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, steps, nodes) })
 }
 
-/// For a pod that fits on a node, returns the rollback and its position in the list of advice: 0 is
-/// before `first`, and 1 is after it. The rollback goes first if the update has caused the
-/// obstacle, and continuing the update would restart members.
+/// For a pod that fits on a node, returns the advice to roll back, and its position in the list of
+/// advice: 0 is before `first`, and 1 is after it. The position is 0 if the update has probably
+/// caused the obstacle: it names an absent scheduler other than Quorate, or the API server refuses
+/// the pod after a change of its resources or PriorityClass. Returns None if no rollback helps.
 pub(super) fn beside(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

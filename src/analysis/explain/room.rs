@@ -13,8 +13,8 @@ use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 /// The most pods of a node that are tried for a move. Each costs two runs of all filters.
 const PODS_TRIED_MAX: usize = 8;
 
-/// Returns the smallest pod that can move off this node and frees enough room for the pending
-/// `pod`. Members of databases are never chosen.
+/// Returns a pod that can move off this node and frees enough room for the pending `pod`. It tries
+/// up to `PODS_TRIED_MAX` pods, those with small requests first, and never a member of a database.
 pub(super) fn movable_from(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -45,7 +45,7 @@ pub(super) fn movable_from(
     found.map(|other| other.key.clone())
 }
 
-/// Whether the waiting pod fits on the node once the other one has left.
+/// Whether the pending `pod` fits on `node` once `other` has left it.
 fn fits_without(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -73,12 +73,14 @@ pub(super) fn can_be_freed(
         && free().take(PODS_TRIED_MAX).any(starts)
 }
 
-/// Whether a pod may be asked to leave its node.
+/// Whether advice may move this pod: a controller would recreate it elsewhere, it is not being
+/// deleted, and it is not a member of a database.
 fn is_free(view: &View<'_>, pod: &PodInfo) -> bool {
     is_recreated(pod) && !pod.terminating && view.memberships(pod).is_empty()
 }
 
-/// Whether the other pod starts on another node, while the waiting one takes its place.
+/// Whether the replacement of `other` fits on a different node, once the pending `pod` has taken
+/// its place on `node`.
 fn starts_elsewhere(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

@@ -21,7 +21,8 @@ pub(super) const FIELD: &str = "schedulerName";
 /// How similar, from 0 to 1, a name must be to a known one to count as a misspelling of it.
 const SIMILARITY_MIN: f64 = 0.7;
 
-/// Returns the advice for a pending pod whose `schedulerName` names no running scheduler.
+/// Returns the advice for a pending pod whose `schedulerName` seems to name no running scheduler.
+/// The list is empty for other pods. `nodes` is the number of nodes on which the pod fits.
 pub(super) fn absent(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -117,7 +118,8 @@ pub(super) fn devices(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<S
 }
 
 /// For a pending pod that depends on a scheduler extender, repeats what Quorate has reported about
-/// it. Returns None if the filters alone explain why the pod is pending.
+/// it. Returns None if there is no such report, or if the filters alone explain why the pod is
+/// pending.
 pub(super) fn extender(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

@@ -10,7 +10,8 @@ use crate::model::{all_of, counted};
 use crate::placement::{FailureDomains, GroupStanding, State, Topology};
 use crate::snapshot::{Overlay, PodInfo, View};
 
-/// The most missing members that a message names. A database of five has lost its quorum at three.
+/// The most missing members that a message names. Four is usually enough, because a database of
+/// five members loses its quorum when three are missing.
 const PEERS_NAMED_MAX: usize = 4;
 
 #[derive(Clone, Debug, Serialize)]
@@ -65,7 +66,7 @@ impl StoppedDatabase {
 
 impl GonePeers {
     /// Returns the absent members if the pod's database would lack its quorum even with all running
-    /// members ready. Otherwise, the problem is elsewhere. `runs` says whether a member is running.
+    /// members ready, and None otherwise. `runs` says whether a member is running.
     pub(super) fn of(
         view: &View<'_>,
         pod: &PodInfo,

@@ -17,8 +17,8 @@ const FIT: &str = "NodeResourcesFit";
 /// The most claims that a message names. Members rarely have more than data, a log and backups.
 const CLAIMS_NAMED_MAX: usize = 3;
 
-/// If the pod only lacks room near a volume that was never used, says so in `changes`, and puts the
-/// advice to replace that volume first.
+/// If the pod only lacks room near a volume that was never used, says so in `changes`. Where
+/// possible, also puts advice first that gets the pod a new volume, if necessary on a new node.
 pub(super) fn prefer_new_volume(
     question: &ExplainQuestion<'_>,
     Attempt { pod, verdicts, .. }: &Attempt,
@@ -59,8 +59,9 @@ pub(super) fn prefer_new_volume(
     changes.insert(0, first.checked(question, replay));
 }
 
-/// Returns the steps that give the pod a new volume. If the only objection is a possible loss of
-/// data, returns a manual step. For any other objection, returns None.
+/// Returns the steps that give the pod a new volume. If the only objection is that no other member
+/// is known to be able to restore the data, returns a manual step. For any other objection, returns
+/// None.
 fn new_volume(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

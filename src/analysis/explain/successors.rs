@@ -75,8 +75,9 @@ fn gains(question: &ExplainQuestion<'_>, own: &Attempt, next: &Attempt) -> bool 
     }
 }
 
-/// Returns the step that deletes the pod. The step is manual if the pod's main container runs, so
-/// that it may still vote, or if the pod may hold local data.
+/// Returns the step that evicts the pod, or deletes it if a budget refuses the eviction. The step
+/// is manual if the pod's main container runs, so that it may still vote, or if the pod may hold
+/// local data.
 fn removal(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Step {
     let PodKey { namespace, name } = &pod.key;
     let text = format!("delete pod {name}, so that its controller creates a new one");

@@ -12,9 +12,10 @@ use crate::steps::{Action, Command, Step, connect, guard, summary};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct SuggestedChange {
-    /// The plugin whose refusal this change removes.
+    /// The plugin whose refusal this change removes. Advice that comes from no plugin has a name
+    /// for its topic, such as `schedulerName`, or an empty one.
     pub plugin: Str,
-    /// Why the pod does not fit on these nodes.
+    /// The problem that this change solves: why the pod is pending or down.
     pub cause: String,
     pub change: String,
     /// The commands of the steps on one line, up to the first manual step.
@@ -54,8 +55,8 @@ impl SuggestedChange {
         )
     }
 
-    /// Replays the steps. If they are unsafe, returns the change without commands, and with the
-    /// reason.
+    /// Replays the steps. If they are unsafe, returns the change without steps or commands, and
+    /// with the reason. If the pod already has a node, the steps are dropped without a replay.
     pub(super) fn checked(self, question: &ExplainQuestion<'_>, replay: &Replay<'_>) -> Self {
         // The steps assume a pending pod, so drop them if the pod has a node.
         if question.node.is_some() {

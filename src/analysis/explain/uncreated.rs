@@ -39,7 +39,8 @@ pub fn refusal<'a>(events: &'a [Event], pod: &Pod) -> Option<&'a str> {
     Some(answers.map(|(_, answer)| answer).next().unwrap_or(&event.message))
 }
 
-/// For a pod that the API server has refused to create, returns the change that gets it accepted.
+/// For a pod that the API server has refused to create, returns the advice for that refusal.
+/// Returns None for other pods. `nodes` is the number of nodes on which the pod fits.
 pub(super) fn change(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -96,7 +97,8 @@ pub(super) fn held_back(
     Some(SuggestedChange::new(IN_ORDER, cause, steps, nodes))
 }
 
-/// The first pod with a lower ordinal that is not ready, if the StatefulSet starts pods in order.
+/// If the StatefulSet starts its pods in order, returns the pod that it waits for before it creates
+/// `pod`: among the earlier pods that are not ready, the one with the lowest ordinal.
 pub(super) fn awaited<'a>(question: &ExplainQuestion<'a>, pod: &PodInfo) -> Option<&'a Pod> {
     stateful_set(question)?;
     let unready: Vec<&Pod> = siblings(question).filter(|other| !other.is_ready()).collect();

@@ -66,8 +66,9 @@ pub(super) fn held_volume(
     Some(SuggestedChange::new("VolumeAttachment", cause, vec![step], 0))
 }
 
-/// Returns the pods of the Deployment's other ReplicaSets. Returns None if the Deployment has
-/// already stopped a pod, so that it has fewer than its replicas.
+/// Returns the placed pods of the Deployment's other ReplicaSets, with their nodes. Returns None if
+/// `pod` belongs to no Deployment, or if the Deployment's other placed pods are already fewer than
+/// its replicas.
 pub(super) fn old_pods<'a>(
     question: &ExplainQuestion<'a>,
     pod: &PodInfo,

@@ -11,7 +11,7 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 /// The reason for nodes that pass every filter, but are reserved for nominated pods.
 const NOMINATED_REASON: &str = "node(s) are set aside for pods of equal or higher priority";
 
-/// One stage and the nodes that it refuses.
+/// One plugin or gate, and the nodes that it refuses for a pod.
 #[derive(Debug)]
 pub(super) struct StageVerdict {
     pub plugin: Str,
@@ -122,8 +122,8 @@ fn add_comparisons(
     Ok(())
 }
 
-/// A cordoned node also has the `unschedulable` taint. Removes the refusal for that taint, so that
-/// the cordon is reported only once.
+/// A cordoned node also has the `unschedulable` taint. Removes the refusal for taints from the
+/// cordoned nodes that have no other untolerated taint, so that the cordon is reported only once.
 fn merge_cordons(found: &mut Vec<StageVerdict>, pod: &PodInfo, view: &View<'_>) {
     let Some(cordoned) = found.iter().find(|one| one.subject == Subject::Cordon) else {
         return;
@@ -142,7 +142,7 @@ fn merge_cordons(found: &mut Vec<StageVerdict>, pod: &PodInfo, view: &View<'_>) 
     found.retain(|verdict| !verdict.nodes.is_empty());
 }
 
-/// The nodes that only this stage refuses.
+/// Returns the nodes that `verdicts[place]` refuses, and no other verdict does.
 pub(super) fn sole(verdicts: &[StageVerdict], place: usize, view: &View<'_>) -> NodeSet {
     let mut nodes = view.nodes().present().clone();
     nodes.intersect_with(&verdicts[place].nodes);
@@ -152,7 +152,7 @@ pub(super) fn sole(verdicts: &[StageVerdict], place: usize, view: &View<'_>) -> 
 }
 
 impl StageVerdict {
-    /// What the plugin reports about these nodes.
+    /// Returns each reason for which the plugin refuses some of these nodes, with those nodes.
     pub(super) fn reasons_on(&self, nodes: &NodeSet) -> BTreeMap<Str, NodeSet> {
         let reasons = self.reasons.iter().map(|(reason, refused)| {
             (reason.clone(), refused.intersection(nodes).collect::<NodeSet>())

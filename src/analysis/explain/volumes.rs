@@ -89,7 +89,8 @@ pub(super) fn lost(
     cause: String,
     restore: &str,
 ) -> SuggestedChange {
-    // Suggest a backup only if the remaining members may not serve, because their data is newer.
+    // Suggest a backup only if the remaining members may not serve. If they do serve, their data is
+    // newer than any backup.
     let groups = groups_of(question.view, &replay.domains, pod);
     let restore = match groups.iter().any(|it| it.established.is_some() && !it.is_down()) {
         true => restore.to_owned(),
@@ -134,6 +135,8 @@ pub(super) fn misplaced(
 }
 
 /// Returns why a volume was created without regard to its pod, and how to prevent that next time.
+/// Returns None unless its class binds immediately, or it is a clone that did not follow the
+/// selected node.
 fn why_misplaced(
     view: &View<'_>,
     pod: &PodInfo,
@@ -179,8 +182,9 @@ fn contradicts_affinity(view: &View<'_>, pod: &PodInfo, volume: &Located<'_>) ->
         })
 }
 
-/// Returns the advice to replace the pod's volume, for `nodes` that refuse the pod only because
-/// they cannot reach that volume.
+/// Returns the advice to replace a pending member's volume, for `nodes` that refuse the pod only
+/// because they cannot reach that volume. If a replacement is unsafe, the advice is to get the pod
+/// onto a node that reaches the volume.
 pub(super) fn elsewhere(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

@@ -13,11 +13,11 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 pub struct Zone {
     pub zone: Str,
     pub nodes: usize,
-    /// How many nodes the pod fits on.
+    /// How many nodes of this zone the pod fits on.
     pub feasible: usize,
-    /// How many other members of the pod's database are there.
+    /// How many other voters of the pod's replica group are in this zone.
     pub members: usize,
-    /// Why the other nodes reject the pod, the most frequent reason first.
+    /// Why the other nodes of this zone reject the pod, the most frequent reason first.
     pub reasons: Vec<Reason>,
 }
 

@@ -49,7 +49,7 @@ impl Case {
     }
 }
 
-/// A node with room for one pod of the tests, beside which nothing else fits.
+/// A node with one CPU, so that one test pod that requests a CPU fills it.
 fn server(name: &str, zone: &str) -> NodeBuilder {
     node(name).labels(&[(ZONE, zone)]).allocatable(&[("cpu", "1")])
 }
@@ -70,7 +70,8 @@ fn add_claim(snapshot: &mut Snapshot, volume: api::PersistentVolume, mode: &str)
     snapshot.volumes.set_claim(ClaimInfo::new(&claim.build()));
 }
 
-/// A policy that requires a zone for each member of the database.
+/// Adds a policy that spreads the database's members over zones, with this `mode`. If `rack` is
+/// given, that pod label names each member's rack.
 fn require_zones(snapshot: &mut Snapshot, mode: Mode, rack: Option<&str>) {
     let mut policy = api::PlacementPolicy::default();
     (policy.metadata.name, policy.metadata.namespace) = ("apart".into(), "default".into());
