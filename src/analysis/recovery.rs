@@ -41,7 +41,8 @@ pub(crate) struct NextStep {
     pub outcome: Recovery,
     /// Why the pod does not return, or what its return costs, such as a wait or its local data.
     pub reason: Option<String>,
-    /// A node on which the pod fits. Its scheduler may choose another one.
+    /// A node on which the pod fits, although its scheduler may choose another one. None unless
+    /// `outcome` is `Returns`.
     pub node: Option<Str>,
     /// The pods that are preempted on `node` to make room.
     pub preempts: Vec<String>,
@@ -271,7 +272,8 @@ impl Aftermath<'_> {
         Ok(())
     }
 
-    /// Whether a node takes the pod without preemption, as things are.
+    /// Whether the pod fits, without preemption, on a ready node that is not lost, in the present
+    /// state of the forecast.
     fn fits(&self, pod: &PodInfo) -> bool {
         let view = self.forecast.view();
         let mut open = self.others.clone();
@@ -339,7 +341,7 @@ impl Aftermath<'_> {
 }
 
 /// Describes what the return of a pod costs: a wait, its local data, or the preemption of other
-/// pods.
+/// pods. Returns None if it costs none of these.
 fn price(loses_data: bool, victims: &[Arc<PodInfo>], wait_seconds: Option<u64>) -> Option<String> {
     let wait =
         format!("after waiting up to {} for a safer one", in_words(wait_seconds.unwrap_or(0)));

@@ -59,13 +59,15 @@ impl<'a> Controllers<'a> {
         self.pods.get(*self.declared.get_or_init(index).get(key)?)
     }
 
-    /// Returns the pod that the controller would create to replace the pod `key`.
+    /// Returns the pod that a controller would create to replace the pod `key`, or None if no pod
+    /// has this key. It does not check whether the pod has a controller: [`has_successor`] does.
     pub(crate) fn next_pod(&self, key: &PodKey) -> Option<api::Pod> {
         Some(self.view.snapshot().next_pod(self.declared(key)?))
     }
 
-    /// The pod that a StatefulSet with `OrderedReady` waits for before it creates this one again:
-    /// one with a lower ordinal that is not ready, or is among the `absent` ones.
+    /// Returns the pod that a StatefulSet with `OrderedReady` waits for before it recreates `pod`:
+    /// the nearest one with a lower ordinal that is not ready, or is in `absent`. Returns None if
+    /// `pod` has no such pod to wait for.
     pub(crate) fn awaited_by(&self, pod: &PodInfo, absent: &Disrupted) -> Option<PodKey> {
         let groups = self.view.snapshot().groups();
         let mut lower = predecessors(&pod.key, |set| {

@@ -7,7 +7,7 @@ use crate::model::Str;
 use crate::placement::{Health, Promoters};
 use crate::snapshot::{Member, PodInfo, View};
 
-/// How far a drain has come.
+/// The state of a simulated drain, as far as operators react to it.
 pub(crate) struct DrainProgress<'a> {
     pub view: &'a View<'a>,
     pub promoters: &'a Promoters<'a>,

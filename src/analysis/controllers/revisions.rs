@@ -11,7 +11,8 @@ pub(crate) fn revision(pod: &Pod) -> Option<&Str> {
     pod.metadata.labels.get(REVISION)
 }
 
-/// The scheduler that the successor of a pod names, before any admission policy changes it.
+/// Returns the `schedulerName` that the replacement of this pod will have, before any admission
+/// policy changes it.
 #[cfg(feature = "kubernetes")]
 pub(crate) fn next_scheduler<'a>(snapshot: &'a Snapshot, pod: &'a Pod) -> &'a Str {
     let rollout = snapshot.rollout_of(&crate::snapshot::PodInfo::of_object(pod));
@@ -20,8 +21,8 @@ pub(crate) fn next_scheduler<'a>(snapshot: &'a Snapshot, pod: &'a Pod) -> &'a St
     written.unwrap_or(&pod.spec.scheduler_name)
 }
 
-/// Returns a copy of `pod` with `spec`, which comes from another pod of the same StatefulSet. The
-/// copy keeps the pod's own claims.
+/// Returns a copy of `pod` without a node, and with `spec`, which comes from another pod of the
+/// same StatefulSet. The copy keeps the claims that are named after `pod`, such as `data-db-0`.
 pub(crate) fn with_spec(pod: &Pod, spec: &PodSpec) -> Pod {
     let old = &pod.spec;
     let mut spec = PodSpec { node_name: Str::default(), ..spec.clone() };

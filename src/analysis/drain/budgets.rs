@@ -69,6 +69,7 @@ impl<'a> BudgetIndex<'a> {
     }
 
     /// Returns the message that pods cannot be evicted because several budgets select them.
+    /// `places` are the indexes of the budgets. The message names `pods`, if given.
     pub(crate) fn overlap(&self, places: &[usize], pods: Option<&str>) -> String {
         let pods = pods.unwrap_or("the same pods");
         let names = words::names(places.iter().map(|place| &self.get(*place).object.metadata.name));

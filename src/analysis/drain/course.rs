@@ -18,9 +18,9 @@ use crate::safety::admission::Refusal;
 use crate::safety::{Ruling, is_guarded, rule_on_eviction};
 use crate::snapshot::{Allowance, Member, NodeIndex, NodeSet, Overlay, PodInfo, Snapshot};
 
-/// `blockedBy` of pods that `kubectl drain` deletes only with `--force`.
+/// The value of `blockedBy` in a report for pods that `kubectl drain` deletes only with `--force`.
 pub(crate) const NO_CONTROLLER: &str = "no controller";
-/// `blockedBy` of pods that the eviction guard refuses.
+/// The value of `blockedBy` in a report for pods whose eviction Quorate's eviction guard refuses.
 const GUARD: &str = "eviction guard";
 
 /// The settings of one simulated drain. A drain is simulated several times with different settings.
@@ -34,11 +34,11 @@ pub(crate) struct Variation {
     /// If set, replacement pods are scheduled only while a budget waits for one. That is enough to
     /// find out whether the drain completes.
     pub ignores_returns: bool,
-    /// If set, no replacement pod is scheduled. The result then shows only the evictions that
-    /// budgets refuse from the start.
+    /// If set together with `ignores_returns`, no replacement pod is scheduled. The result then
+    /// shows only the evictions that budgets refuse from the start.
     pub skips_scheduling: bool,
-    /// If set, a pod whose return is uncertain stays away. Pods that only have to be unsealed, as
-    /// in Vault, still return.
+    /// If set, a pod whose return is uncertain stays away. This does not apply to pods that only
+    /// have to be unsealed, as in Vault: `stays_sealed` decides about those.
     pub is_pessimistic: bool,
     /// If set, pods that have to be unsealed after a restart, as in Vault, never become ready.
     pub stays_sealed: bool,
@@ -234,8 +234,8 @@ impl<'c, 'a> Course<'c, 'a> {
         }
     }
 
-    /// Returns whether the pod's budgets or its operator allow its eviction. If so, the eviction is
-    /// charged to the budget.
+    /// Returns whether the pod's budget or its operator lets it leave, and updates the budget's
+    /// counters. As in Kubernetes, a running pod that several budgets select cannot be evicted.
     fn evict(&mut self, node: NodeIndex, pod: &PodInfo) -> bool {
         let places = self.drains.budgets.of_pod(&pod.uid);
         let [place] = places else { return places.is_empty() || Allowance::is_exempt(pod) };
@@ -269,8 +269,9 @@ impl<'c, 'a> Course<'c, 'a> {
         })
     }
 
-    /// Records that the operator has replaced this primary. An operator promotes only a ready
-    /// member, so one member that the drain has moved counts as ready again.
+    /// Records that the operator has made another member the primary. An operator promotes only a
+    /// ready member, so if the drain has moved members of the database, one of them counts as ready
+    /// again.
     fn note_switchover(&mut self, primary: &PodInfo) {
         self.replaced.insert(primary.uid.clone());
         let groups = self.drains.dependents.groups.get(&primary.uid).into_iter().flatten();
@@ -325,8 +326,9 @@ impl<'c, 'a> Course<'c, 'a> {
         }
     }
 
-    /// Whether the evicted pod gets a replacement. A Job counts an eviction as a failure and may
-    /// have no retries left. So with odd seeds, a Job's pod that has a budget is not replaced.
+    /// Whether the simulation tries to recreate this evicted pod. It never recreates a Longhorn
+    /// instance manager. A Job counts an eviction as a failure and may have no retries left, so
+    /// with odd seeds, a Job's pod that has a budget is not recreated either.
     fn is_replaced(&self, pod: &PodInfo) -> bool {
         let gives_up = pod.is_of("Job")
             && self.variation.seed % 2 == 1

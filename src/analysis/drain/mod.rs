@@ -24,16 +24,18 @@ use crate::placement::Promoters;
 use crate::safety::GUARD_LABEL;
 use crate::snapshot::{NodeIndex, Snapshot};
 
-/// How many random orders of a drain are simulated by default.
+/// The most random eviction orders that are simulated for a drain, as long as every pod finds a
+/// node without preemption.
 const VARIATIONS_MIN: u64 = 16;
-/// How many random orders are simulated once a pod has preempted another, or has found no node.
+/// The most random eviction orders that are simulated once a pod has preempted another, or has
+/// found no node.
 const VARIATIONS_MAX: u64 = 256;
 /// No further order is simulated once the schedulers have run this many times.
 const PLACEMENTS_MAX: usize = 3_000;
-/// The most reruns of a drain in which the pods that found no node are evicted last.
+/// The most reruns of a blocked drain in which the pods that did not come back are evicted last.
 const REORDERINGS_MAX: usize = 8;
 
-/// What all drains of one cluster have in common.
+/// The facts about a cluster that all simulations of its drains share.
 pub(crate) struct Drains<'a> {
     pub scheduling: Scheduling<'a>,
     pub budgets: &'a BudgetIndex<'a>,
@@ -94,9 +96,9 @@ impl<'a> Drains<'a> {
         DrainReport { depends_on_chance, may_complete, orders_limited_to, ..worst }
     }
 
-    /// Simulates a drain repeatedly, and yields each outcome. The first run evicts pods by name.
-    /// The next runs evict last the pods that found no node, and the remaining runs use random
-    /// orders.
+    /// Simulates a drain repeatedly, starting with the settings `first`, and yields each outcome.
+    /// Seed 0 evicts pods by name. If that drain is blocked because evicted pods do not come back,
+    /// the next runs evict those pods last. The remaining runs use random orders.
     pub(crate) fn outcomes(
         &self,
         nodes: &[NodeIndex],

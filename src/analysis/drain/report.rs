@@ -20,7 +20,7 @@ pub struct DrainReport {
     pub already_down: BTreeSet<String>,
     /// The databases that may stop, each with the reason for the doubt.
     pub may_stop: BTreeMap<String, String>,
-    /// What may block the drain, but cannot be checked.
+    /// Messages about things that may block the drain, but that Quorate cannot check.
     pub may_block: Vec<String>,
     /// The databases from manifests whose operators may create PodDisruptionBudgets that Quorate
     /// does not know.
@@ -32,7 +32,8 @@ pub struct DrainReport {
     /// fact behind that rule is unknown. The value names that fact. This does not make a CI check
     /// fail.
     pub unknown: BTreeMap<String, String>,
-    /// Pods would stay pending, but Karpenter manages the nodes and may add one for them.
+    /// Whether evicted pods would stay pending, but Karpenter manages one of the drained nodes and
+    /// may add a node for them.
     pub may_add_node: bool,
     /// The pods on other nodes that are preempted to make room for evicted pods.
     pub preempted: BTreeSet<String>,
@@ -41,7 +42,7 @@ pub struct DrainReport {
     pub may_be_preempted: BTreeSet<String>,
     /// The members of databases that have no node in the end, also preempted ones.
     pub pending_members: BTreeSet<String>,
-    /// Why pods stay pending, unless it is because they fit on no node.
+    /// By pod: why it stays pending. Pods that simply fit on no node have no entry.
     pub pending_because: BTreeMap<String, String>,
     /// Whether the result depends on the order of the pods, or on the choice among equal nodes. If
     /// so, the report shows the worst result.
@@ -66,7 +67,7 @@ pub struct DrainReport {
 pub struct DrainedNode {
     pub node: Str,
     pub steps: Vec<DrainStep>,
-    /// What keeps the drain from completing.
+    /// The reasons why this node cannot be drained. Empty if no eviction is blocked.
     pub blocked: Vec<Drain>,
     /// The node is not ready, so its evicted pods stay Terminating.
     pub not_ready: bool,
@@ -76,10 +77,11 @@ pub struct DrainedNode {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DrainStep {
-    /// The members of databases, with their namespaces.
+    /// The members of databases that leave in this step, as `namespace/name`.
     pub members: Vec<String>,
     pub other_pods: usize,
-    /// The members whose operators first make another member the primary.
+    /// The primaries in this step that can leave only after their operator has promoted another
+    /// member.
     pub replaced_primaries: Vec<String>,
     /// The pods of this step whose replacements find no node.
     pub pending: Vec<String>,

@@ -24,7 +24,8 @@ pub(crate) struct Dependents<'a> {
 /// The members that a drain has taken, by uid.
 #[derive(Default)]
 pub(super) struct Absences {
-    /// The evicted or preempted members that have no new node yet.
+    /// The evicted or preempted members that have no new node yet. A member that only waits for a
+    /// safer node is left out.
     pub gone: BTreeSet<Str>,
     /// The evicted members that may not be ready yet, because no budget has made the drain wait for
     /// them.
@@ -45,8 +46,9 @@ impl<'a> Dependents<'a> {
         found
     }
 
-    /// Checks whether the databases of a member that has left still serve. `is_guarded` is whether
-    /// the eviction guard makes kubectl wait until the earlier members are ready again.
+    /// Records in `report` which databases stop, or may stop, now that `member` has left. These
+    /// include the databases that depend on its own. `is_guarded` is whether the eviction guard
+    /// makes kubectl wait until the members that were evicted earlier are ready again.
     pub(super) fn note_stops(
         &self,
         view: &View<'_>,

@@ -69,7 +69,7 @@ pub(crate) struct Forecast<'a> {
     chance: Option<ChaCha8Rng>,
     /// Applied to the spec of each new pod.
     edit: fn(&mut PodSpec),
-    /// The pods that their schedulers look at next.
+    /// The replacement pods that are due to be created, if necessary, and scheduled.
     queue: Vec<Successor>,
     /// The members that wait for a safer node.
     waiting: Vec<Successor>,
@@ -110,7 +110,8 @@ pub(crate) enum Event {
 }
 
 impl<'a> Scheduling<'a> {
-    /// Starts a forecast in which these nodes are cordoned. Seed 0 leaves nothing to chance.
+    /// Starts a forecast in which these nodes are cordoned. With seed 0, it makes no random
+    /// choices. Other seeds randomize the order of pods, and the choice among equal nodes.
     pub(crate) fn forecast(self, cordoned: &NodeSet, seed: u64) -> Forecast<'a> {
         let mut working = self.view.nodes().present().clone();
         working.difference_with(self.view.nodes().not_ready());
@@ -267,8 +268,8 @@ impl Forecast<'_> {
         true
     }
 
-    /// Schedules the queued pods, or returns None if there are none. With a seed other than 0, a
-    /// random part of them is left for a later call.
+    /// Schedules the queued pods, and returns what happens to them. Returns None if the queue is
+    /// empty. With a seed other than 0, a random part of the queue may be left for a later call.
     pub(crate) fn advance(&mut self) -> Option<Vec<Event>> {
         let mut due = std::mem::take(&mut self.queue);
         if due.is_empty() {
@@ -302,7 +303,7 @@ impl Forecast<'_> {
         self.advance()
     }
 
-    /// The pods that have left and do not come back, as things are.
+    /// Returns the pods that have left and cannot come back at present, each with the obstacle.
     pub(crate) fn stuck(&self) -> impl Iterator<Item = (&Arc<PodInfo>, &Obstacle)> {
         self.stuck.iter().map(|(pod, obstacle)| (&pod.old, obstacle))
     }
@@ -365,7 +366,8 @@ impl Forecast<'_> {
         }
     }
 
-    /// Creates a pod if it does not exist yet, and asks its scheduler.
+    /// Creates the replacement pod if it does not exist yet, and runs its scheduler. Returns where
+    /// the pod goes, and for how many seconds it would first wait for a safer node, if at all.
     fn attempt(&mut self, pod: &mut Successor) -> Result<(Landing, Option<u64>), Obstacle> {
         let Successor { old, new, exists, .. } = pod;
         if !*exists {
@@ -415,7 +417,8 @@ impl Forecast<'_> {
     }
 }
 
-/// Breaks a tie in a way that does not depend on the order of the input.
+/// Returns the node whose name sorts first. This breaks a tie between nodes in a way that does not
+/// depend on the order of the input.
 pub(crate) fn first_by_name(view: &View<'_>, nodes: &[NodeIndex]) -> Option<NodeIndex> {
     nodes.iter().copied().min_by_key(|node| view.nodes().name(*node))
 }

@@ -13,7 +13,7 @@ use crate::waiting::{Landing, Question, TieBreaker};
 
 /// Why a pod does not come back.
 pub(crate) enum Obstacle {
-    /// Its StatefulSet first waits for this pod.
+    /// The pod's StatefulSet first waits for the given pod, which has a lower ordinal.
     Behind(PodKey),
     NotAdmitted(Refusal),
     NoScheduler,
@@ -59,7 +59,8 @@ impl Forecast<'_> {
         awaited.map_or(Ok(()), |pod| Err(Obstacle::Behind(pod)))
     }
 
-    /// Fails if the API server refuses the new pod, or no scheduler looks at it.
+    /// Simulates the creation of `new`, the replacement of `old`. Fails if the API server would
+    /// refuse it, or if its scheduler does not seem to run.
     pub(crate) fn create(&mut self, old: &PodInfo, new: &PodInfo) -> Result<(), Obstacle> {
         let Scheduling { view, controllers, .. } = self.scheduling;
         let doubt = self.quotas.admit(view, old, new).map_err(Obstacle::NotAdmitted)?;
@@ -67,7 +68,9 @@ impl Forecast<'_> {
         controllers.has_scheduler(new).then_some(()).ok_or(Obstacle::NoScheduler)
     }
 
-    /// Which of the `open` nodes the new pod gets, and how many seconds it would wait first.
+    /// Returns which of the `open` nodes the replacement pod `new` gets, and for how many seconds
+    /// it would first wait for a safer node, if at all. `choose` picks one of several equally good
+    /// nodes.
     pub(crate) fn land(
         &self,
         old: &PodInfo,
