@@ -54,7 +54,8 @@ pub(crate) fn names_no_scheduler(pod: &Pod) -> bool {
     is_default_scheduler(&pod.spec.scheduler_name)
 }
 
-/// Why Quorate cannot schedule a pod.
+/// Returns why Quorate cannot schedule this pod, or None if Quorate supports everything that the
+/// pod asks for.
 pub(crate) fn obstacle(view: &View<'_>, pod: &Pod) -> Option<String> {
     unsupported_field(&pod.spec).or_else(|| limits::excess(&pod.spec)).or_else(|| {
         let info = PodInfo::of_object(pod);

@@ -67,7 +67,8 @@ pub enum PolicyProblem {
 }
 
 impl PolicyProblem {
-    /// Why a policy does not work as written. `has_groups` is whether any group follows it.
+    /// Returns why a policy does not work as written, or None if it has no problem. `has_groups` is
+    /// whether any group follows it.
     pub fn of(
         view: &View<'_>,
         domains: &FailureDomains,
@@ -117,7 +118,8 @@ impl PolicyProblem {
         }
     }
 
-    /// The field of the policy to correct.
+    /// Returns the field of the policy to correct. Returns None for an unused policy, and for an
+    /// invalid one, whose error describes the problem.
     pub fn field(&self) -> Option<Str> {
         match self {
             Self::Invalid(_) | Self::Unused => None,
@@ -152,8 +154,8 @@ impl fmt::Display for PolicyProblem {
     }
 }
 
-/// Returns the policy or preset that actually applies to the first pod that `policy` selects, or
-/// None if it selects no member.
+/// Returns the policy or preset that actually applies to the first placed pod that `policy`
+/// selects. Returns None if there is no such pod, or if it is not a member of a database.
 fn other_policy(view: &View<'_>, policy: &PodKey, spec: &PlacementPolicySpec) -> Option<Source> {
     let selector = spec.selector.compile().ok()?;
     let scope = match policy.namespace.is_empty() {
@@ -274,9 +276,9 @@ impl Figures {
             self.unknown.get_or_insert_with(|| format!("{name}: {gap}"));
         }
 
-        // An unreadable custom resource does not count the group as at risk, because the
-        // scheduler's permission to read them is optional. Only the `Degraded` condition mentions
-        // it.
+        // A group does not count as at risk only because its custom resource is unreadable, since
+        // the scheduler's permission to read custom resources is optional. Only the `Degraded`
+        // condition mentions that gap.
         let hides_risk = |gap: &Gap| !matches!(gap, Gap::CustomResource { .. });
         if let Some(risk) = GroupAtRisk::of(standing, stops, name) {
             self.lost_by_one_domain = self.lost_by_one_domain.saturating_add(1);
@@ -289,7 +291,7 @@ impl Figures {
 
 impl GroupAtRisk {
     /// Returns the group with the domains whose failure alone certainly stops it, at the widest
-    /// level that has any. Returns None if no single domain stops it.
+    /// level that has any. Returns None if no single domain is certain to stop it.
     fn of(standing: &GroupStanding<'_>, stops: &Stops<'_>, group: Str) -> Option<Self> {
         let certain = stops.all().iter().filter(|stop| stop.is_certain);
         let widest = certain.clone().min_by_key(|stop| stops.rank(stop))?;

@@ -10,10 +10,11 @@ use crate::api::{self, is_default_scheduler};
 use crate::model::{PodKey, Str};
 use crate::snapshot::{PodInfo, View};
 
-/// The label by which the pods of a scheduler are recognized.
+/// The label that identifies a scheduler's own pods: its value is the scheduler's name.
 const APPLICATION: &str = "app.kubernetes.io/name";
 
 /// Whether this pod is pending, and the scheduler in its `schedulerName` does not seem to run.
+/// kube-scheduler is always assumed to run.
 pub fn is_unserved(view: &View<'_>, pod: &PodInfo) -> bool {
     let name = &pod.template.scheduler_name;
     expects_scheduler(pod)

@@ -10,8 +10,9 @@ use crate::placement::{FailureDomains, Topology};
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot, View};
 use crate::waiting::Question;
 
-/// Assigns a node to each pending pod in `pods`, in order. If its scheduler rates several nodes
-/// equally, a member gets the one that is closest to the other members.
+/// Assigns nodes to the pending pods in `pods`, in order. Pods that are gated, are not supported,
+/// or fit nowhere stay pending. If its scheduler rates several nodes equally, a member gets the one
+/// that is closest to the other members.
 pub(crate) fn place_worst_case(
     schedulers: Schedulers<'_>,
     cluster: &mut Snapshot,

@@ -33,7 +33,7 @@ pub struct ComparedDecision {
     preemption: Option<ComparedPreemption>,
     /// The error with which scoring has failed, if it has.
     score_error: Option<String>,
-    /// Why the cycle ends without a decision.
+    /// The error that has ended the scheduling cycle without a decision, if any.
     error: Option<String>,
 }
 
@@ -241,7 +241,7 @@ impl ComparedDecision {
     }
 }
 
-/// Collects what differs.
+/// The differences between Quorate's decision and the recorded one, each as a line of text.
 struct Differences(Vec<String>);
 
 impl Differences {

@@ -72,8 +72,8 @@ pub struct Expect {
     pub narrowed: Option<BTreeSet<Str>>,
     /// The nodes that each filter has refused, by the name of the plugin.
     pub refused: BTreeMap<Str, Vec<RefusedNodes>>,
-    /// The results that differ from `refused` once nominated pods count: node, plugin, code,
-    /// reasons.
+    /// The refusals that differ from `refused` when the pods nominated for a node are treated as
+    /// running there. Each has the node's index, the plugin, the status code and the reasons.
     pub with_nominated: Vec<(usize, Str, Code, BTreeSet<Str>)>,
     /// The nodes that have passed all filters.
     pub feasible: Vec<usize>,

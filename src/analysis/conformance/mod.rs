@@ -1,4 +1,4 @@
-//! Compares what we decide with recorded decisions of kube-scheduler.
+//! Compares Quorate's scheduling decisions with recorded decisions of kube-scheduler.
 
 mod answer;
 mod case;
@@ -22,7 +22,7 @@ use crate::plugins::gives_up_selected_node;
 use crate::snapshot::{PodInfo, Snapshot};
 
 /// Compares one recorded line of a topic's file with Quorate's answer, and adds the result to
-/// `report`. Fails only if the line cannot be parsed.
+/// `report`. `number` is the line's number in the file. Fails only if the line cannot be parsed.
 pub fn compare(
     framework: &Framework,
     topic: &str,

@@ -11,9 +11,10 @@ use crate::model::Str;
 pub(super) struct ComparedPreemption {
     /// The status message. None if several nodes are equally good, because it names a random one.
     message: Option<String>,
-    /// The victims and the number of broken budgets, by node.
+    /// By the index of a node: the pods to evict there, and the number of violations of
+    /// PodDisruptionBudgets.
     candidates: BTreeMap<usize, (BTreeSet<Str>, usize)>,
-    /// The best candidates.
+    /// The indexes of the nodes that tie for best among `candidates`.
     nominated: BTreeSet<usize>,
     clears_nomination: bool,
 }

@@ -10,15 +10,15 @@ use crate::model::Str;
 /// The name and version of the report's form (`tests/conformance/README.md`).
 pub const SCHEMA: &str = "quorate.dev/conformance/v1";
 
-/// How many differing answers a report shows of each topic.
+/// The most differences that a report describes for each topic. Further ones are only counted.
 pub const DIFFERENCES_MAX: usize = 20;
 
-/// Decisions compared with recorded ones.
+/// The result of comparing Quorate's decisions with the recorded decisions of kube-scheduler.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ConformanceReport {
     pub schema: &'static str,
-    /// Pending pods that were decided and compared.
+    /// The number of pending pods whose decisions were compared.
     pub compared: usize,
     /// The number of answers that differ, both for pending pods and for helper functions.
     pub mismatches: usize,
@@ -28,7 +28,7 @@ pub struct ConformanceReport {
     pub not_compared: NotCompared,
     /// The counts for each topic. Helper functions count only here, and not in `compared`.
     pub by_topic: BTreeMap<Str, Counts>,
-    /// The first answers of each topic that differ.
+    /// The answers that differ from the recorded ones, at most `DIFFERENCES_MAX` for each topic.
     pub differences: Vec<Difference>,
 }
 

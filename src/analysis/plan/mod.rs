@@ -69,8 +69,9 @@ pub fn plan(question: &PlanQuestion<'_>, copy: &mut Snapshot) -> Plan {
 }
 
 /// Like [`plan`], but also returns the action behind each move. Interrupted moves come first, then
-/// changes of roles, and then rebuilds. A database that gets one of these gets no other move in the
-/// same plan.
+/// changes of roles, then rebuilds, and then ordinary moves for the databases that get none of
+/// these. With `spreads_primaries`, databases that get no other action may get a switchover that
+/// spreads the primaries more evenly.
 pub(crate) fn plan_and_moves(
     question: &PlanQuestion<'_>,
     copy: &mut Snapshot,

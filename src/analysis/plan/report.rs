@@ -51,7 +51,7 @@ pub struct Failures {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct AtRisk {
-    /// The name of the database, with its namespace.
+    /// The name of the database with its namespace, or of one group if the database has several.
     pub name: String,
     /// The domains whose failure stops the database, such as `host b1`.
     pub domains: Vec<Str>,
@@ -71,7 +71,7 @@ pub struct Move {
     pub to: Str,
     /// The name of the database, with its namespace.
     pub database: String,
-    /// Whether its volume cannot be used on the new node, so that it needs a new one.
+    /// Whether the member's volume cannot be used on the new node, so that it gets a new volume.
     pub pinned: bool,
     /// Whether it is unknown which nodes can use the member's volumes. The move then has no
     /// commands.
@@ -83,7 +83,8 @@ pub struct Move {
     pub text: String,
     pub commands: Vec<String>,
     pub steps: Vec<Step>,
-    /// Whether the commands wait until the member is ready again.
+    /// Whether the commands wait until the member is ready again. False if a step is manual, and
+    /// for a change of roles.
     pub waits: bool,
     /// The condition for starting the next move, worded to follow the word "when".
     pub until: String,
@@ -105,7 +106,7 @@ pub struct Remaining {
     pub steps: Vec<Step>,
 }
 
-/// Puts a plan into words.
+/// Builds the report of a plan, with the text and the commands of each move.
 pub(super) struct PlanWriter<'s, 'a> {
     pub question: &'s PlanQuestion<'a>,
     pub replay: &'s Replay<'a>,

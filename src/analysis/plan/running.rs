@@ -33,7 +33,7 @@ pub(crate) struct RunningMove {
     pub is_answered: bool,
     /// The permission to delete the member's claims. None if the member keeps its volumes.
     grant: Option<Grant>,
-    /// The uid and the node of each member of the database.
+    /// The uid and the node of each voter of the database, at the time when the move was planned.
     members: BTreeSet<(Str, Str)>,
 }
 
@@ -60,8 +60,9 @@ pub(crate) enum Objection {
 }
 
 impl RunningMove {
-    /// Prepares a planned move for execution. Returns None if one of its steps is manual.
-    /// `question` is the input of the plan, and `salt` makes the name of the Move object unique.
+    /// Prepares a planned move for execution. Returns None if `plan --apply` cannot make it, for
+    /// example because a step is manual, or if it only finishes an interrupted move. `question` is
+    /// the input of the plan, and `salt` makes the name of the Move object unique.
     pub(crate) fn new(
         shown: &Move,
         planned: &Planned,
@@ -114,7 +115,8 @@ impl RunningMove {
         }
     }
 
-    /// Whether the step changes the database, and cannot be taken back.
+    /// Whether the step cannot be taken back: it evicts the member, replaces its volume, or runs
+    /// the command that changes roles.
     pub(crate) fn is_decisive(&self, step: &Step) -> bool {
         match step.action {
             Action::Evict { .. } | Action::ReplaceVolume { .. } => true,
@@ -130,7 +132,8 @@ impl RunningMove {
         snapshot.pod(uid).or_else(|| snapshot.groups().get(&self.group)?.waiting.get(uid)).cloned()
     }
 
-    /// Whether the pod that was to leave no longer exists.
+    /// Whether no node has the pod that was to leave. A replacement with the same name does not
+    /// count.
     pub(crate) fn has_left(&self, question: &PlanQuestion<'_>) -> bool {
         question.view.snapshot().pod(&self.object.spec.pod_uid).is_none()
     }

@@ -126,7 +126,8 @@ fn a_well_placed_database_does_not_move() {
 
 #[test]
 fn databases_leave_each_other_the_only_room() {
-    // Only c1 has room for one and only b2 for another member.
+    // Only b2 and c1 have room, each for one more member. So a member of q can move to a1 only
+    // after a member of p has left that node.
     let mut objects = cluster(
         &["a1", "b1", "b2", "c1"],
         &[("p", &["a1", "a1", "b1"]), ("q", &["b1", "b2", "c1"])],

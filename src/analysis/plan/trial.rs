@@ -38,7 +38,8 @@ impl<'a> Trial<'a> {
     }
 
     /// Applies a move: puts the member's replacement pod on the target node. The storage for its
-    /// new volumes is reserved, so later moves cannot use it.
+    /// new volumes is reserved, so later moves cannot use it. Returns None, and changes nothing, if
+    /// the pod or the node is not known.
     pub(super) fn make(&mut self, planned: &Move, schedulers: Schedulers<'_>) -> Option<()> {
         let before = self.cluster.pod(&planned.member.uid).unwrap_or(&planned.member).clone();
         let node = self.cluster.nodes().find(&planned.to)?;
@@ -82,8 +83,8 @@ impl<'a> Trial<'a> {
     }
 
     /// Replaces a claim with a new, unbound one, and returns the old claim and volume for the undo.
-    /// Returns None unless the class has `WaitForFirstConsumer`. The new volume's place is then
-    /// unknown, and the caller treats it as reachable from every node.
+    /// If the claim is not known, or the new one's class lacks `WaitForFirstConsumer`, changes
+    /// nothing and returns None. The caller then assumes that every node can reach the new volume.
     fn release(
         &mut self,
         pod: &PodInfo,

@@ -12,8 +12,8 @@ use crate::safety::{Blocker, Restriction, groups_of};
 use crate::snapshot::{PodInfo, View};
 
 impl Replay<'_> {
-    /// Returns the schedulers with Quorate's default profile, for advice that does not know how
-    /// Quorate is configured.
+    /// Returns kube-scheduler and Quorate with its default profile, for advice that does not know
+    /// how Quorate is configured.
     pub(crate) fn schedulers(&self) -> Schedulers<'_> {
         let quorate = self.quorate.get_or_init(|| {
             let registry = registry();
@@ -49,8 +49,9 @@ impl Replay<'_> {
         let start = Progress::default();
         let pod = self.view.snapshot().pod(&pod.uid).map_or(pod, AsRef::as_ref);
 
-        // Refuse a new volume if a member without volumes could move instead, and only its budget
-        // holds it back. Waiting for that budget does less harm.
+        // Refuse a new volume if a member without volumes could move instead, and only a
+        // PodDisruptionBudget holds that member back. Waiting for the budget does less harm than
+        // giving up data.
         let groups = new_volumes.then(|| groups_of(self.view, &self.domains, pod));
         for group in groups.iter().flatten() {
             let crowded = crowded_members(group, &self.domains);

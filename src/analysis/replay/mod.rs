@@ -33,7 +33,7 @@ const TIES_TRIED_MAX: usize = 16;
 /// lists the risks of the move, and is None if the member must not move.
 type Verdicts = BTreeMap<(Str, bool), Option<Vec<Restriction>>>;
 
-/// Checks steps against one cluster.
+/// Replays the steps of advice on one cluster, to find out whether they are safe.
 pub(crate) struct Replay<'a> {
     pub view: &'a View<'a>,
     /// The scheduler plugins that decide where pods go.
@@ -60,7 +60,8 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Uses other failure domains than the well-known ones.
+    /// Replaces the default failure domains, which come from well-known node labels, with
+    /// `domains`.
     pub(crate) fn with_domains(self, domains: &FailureDomains) -> Self {
         Self { domains: domains.clone(), ..self }
     }
@@ -81,7 +82,8 @@ impl<'a> Replay<'a> {
     }
 
     /// Checks whether a pod may leave its node and, with `new_volumes`, also give up its data.
-    /// Returns the risks that a person has to accept.
+    /// `target` is the node that it is meant to go to, if known. Returns the risks that a person
+    /// has to accept.
     pub(crate) fn may_move(
         &self,
         progress: &Progress,
@@ -116,7 +118,8 @@ impl<'a> Replay<'a> {
         Ok(restrictions)
     }
 
-    /// The pod that a controller creates in place of this one, and the cluster that it finds.
+    /// Returns the replacement of `pod`, and the cluster in which it is scheduled: after the steps
+    /// in `progress`, and without `pod`. Returns None if the pod's object is not known.
     pub(crate) fn successor(
         &self,
         progress: &Progress,
@@ -246,8 +249,8 @@ impl<'a> Replay<'a> {
         if is_replaced {
             successor.volumes = Arc::default();
         }
-        // Assume that the pod stays on its node if it has a new volume there, or if the effect of
-        // the change on its spec is unknown, as with a change of scheduler.
+        // Assume that the pod stays on its node if it still fits there, and either has a new volume
+        // there or gets a change whose effect on its spec is unknown.
         let stays = is_replaced || patch.is_none();
         let landing = if stays && self.framework.fits(&successor, &view, node) {
             Some(node)
@@ -272,8 +275,8 @@ impl<'a> Replay<'a> {
     }
 
     /// Returns the node that the scheduler gives the pod's replacement, assuming the worst of
-    /// equally rated nodes. Returns None if it would preempt, because advice must not displace
-    /// other pods.
+    /// equally rated nodes. Returns None if it fits nowhere, and also if it would preempt, because
+    /// advice must not displace other pods.
     fn landing(
         &self,
         progress: &Progress,

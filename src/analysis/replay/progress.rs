@@ -34,7 +34,7 @@ impl Progress {
         start.with(overlay)
     }
 
-    /// Where a pod has moved to.
+    /// Returns the node on which the steps so far have placed this pod, or None if no step has.
     pub(super) fn node_of(&self, pod: &PodInfo) -> Option<NodeIndex> {
         self.overlay.added.iter().find(|(moved, _)| moved.uid == pod.uid).map(|(_, node)| *node)
     }

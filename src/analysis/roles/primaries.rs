@@ -9,8 +9,9 @@ use petgraph::graph::{DiGraph, NodeIndex};
 
 /// Returns for each database the index of its new primary in its entry of `options`.
 ///
-/// `options` has the hosts of the members that may lead, and that of the primary first. `loads`
-/// has the number of primaries on each host, also those of other databases.
+/// For each database, `options` has the hosts of the members that may lead, starting with the host
+/// of the present primary. For each host, `loads` has its number of primaries, including those of
+/// other databases, and `zones` has its zone.
 pub(super) fn spread<Zone: Ord>(
     options: &[Vec<usize>],
     mut loads: Vec<u32>,

@@ -57,9 +57,10 @@ fn roles_change_only_if_fewer_failures_then_stop_the_cluster() {
     for (shards, switchovers) in [
         ("ab bc ca", 0),
         ("ab ac bc", 1),
-        // The second shard has to make way for the first.
+        // Two masters are in zone a, and their replicas are in zone b. So the master in zone b
+        // first has to switch over to zone c.
         ("ab bc ab", 2),
-        // One zone has half of four masters in any case.
+        // With four masters in three zones, one zone always has two, so no switchover helps.
         ("ab ab ac bc", 0),
         ("ab ac bc ba", 1),
         ("ab ab ba", 0),

@@ -14,12 +14,13 @@ use crate::snapshot::{Overlay, View};
 /// their real nodes for both schedulers.
 const MEMBERS_MAX: usize = 1000;
 
-/// Quorate's node for each member. Each choice assumes the earlier ones.
+/// The node that Quorate would have chosen for each member. Each choice assumes that the earlier
+/// members are on the nodes that Quorate chose for them.
 #[derive(Debug, Default)]
 pub(super) struct Members {
     nodes: BTreeMap<PodKey, Str>,
-    /// The members for which Quorate would first have preempted or waited, so that their node is
-    /// not known.
+    /// The members for which Quorate's node is not known, because they fit nowhere, or because
+    /// Quorate would first have preempted or waited.
     untried: BTreeSet<PodKey>,
 }
 

@@ -70,7 +70,7 @@ pub(crate) struct Comparison {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// Quorate could have chosen the same node: no other node has a higher score.
+    /// Quorate could have chosen the same node, although other nodes may be equally good.
     Agreed,
     Differed(Str),
     Refused,
@@ -113,7 +113,8 @@ impl Shadow {
         }
     }
 
-    /// Compares some of the bound pods. The scheduler must have seen the same changes.
+    /// Compares up to `PER_TURN_MAX` bound pods, and returns the comparisons that have finished.
+    /// `scheduler` must have seen the same changes as [`Self::observe`].
     pub(crate) fn advance(&mut self, scheduler: &Scheduler, now: Instant) -> Vec<Comparison> {
         for _ in 0..PER_TURN_MAX {
             if let Some(bound) = self.queue.pop_front() {
@@ -131,13 +132,14 @@ impl Shadow {
         std::mem::take(&mut self.finished)
     }
 
-    /// When `advance` has more to do.
+    /// Returns when `advance` should be called next, which is a time in the past if comparisons are
+    /// due now. Returns None if no pod waits for a comparison.
     pub(crate) fn next_due(&self) -> Option<Instant> {
         let at_once = self.queue.front().map(|_| Instant::default());
         at_once.or(self.refused.front().map(|(due, _)| *due))
     }
 
-    /// The number of pods that no scheduler has bound yet.
+    /// The number of pods of the shadowed schedulers that are still pending.
     pub(crate) fn pending(&self) -> usize {
         self.pending.len()
     }
@@ -188,7 +190,7 @@ impl Shadow {
     }
 
     /// Compares the pod's node with Quorate's choice. The choice is made in the cluster without
-    /// this pod, and without the pods that were bound after it.
+    /// this pod, and without the pods that are still queued for their first comparison.
     fn compare(&mut self, bound: &BoundPod, scheduler: &Scheduler) -> Comparison {
         let BoundPod { pod, node } = bound;
         let cache = scheduler.cache();

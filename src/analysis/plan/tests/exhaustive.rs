@@ -51,7 +51,8 @@ impl Everything<'_> {
         groups.iter().map(|group| Stops::of(group, &self.domains).own().count()).sum()
     }
 
-    /// All nodes that each member can move to without stopping a database.
+    /// Returns each possible next move that stops no database: the member's uid, the target node,
+    /// and whether the member needs new volumes. Members in `placement` do not move again.
     fn moves(&mut self, placement: &Placement) -> Vec<(Str, NodeIndex, bool)> {
         let mut members: BTreeMap<Str, bool> = BTreeMap::new();
         {

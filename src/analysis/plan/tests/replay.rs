@@ -52,7 +52,7 @@ fn cordon(objects: &mut Objects, names: &[Str]) {
     }
 }
 
-/// Gives the claims of a pod new volumes.
+/// Deletes the volumes of a pod and makes its claims pending, so that they get new volumes.
 fn forget_volumes(objects: &mut Objects, pod: &api::Pod) {
     let volumes = pod.spec.volumes.iter();
     let claims: BTreeSet<Str> = volumes
@@ -95,7 +95,8 @@ fn replay(seed: u64) -> usize {
     let view = picture.view();
     let domains = FailureDomains::of(&view, &Topology::default());
     let mut groups = ClusterStanding::of(&view, &domains).groups;
-    // A plan cannot help databases that are down. It also counts the stops that are not certain.
+    // Count as the plan does: leave out the databases that are down, which no plan can help, and
+    // include the failures that only may stop a database.
     let running = running(&objects);
     groups.retain(|group| running.contains(&group.key.to_string()));
     let lost: usize = groups.iter().map(|group| Stops::of(group, &domains).own().count()).sum();
