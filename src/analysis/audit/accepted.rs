@@ -8,10 +8,11 @@ use crate::model::{PodKey, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::Snapshot;
 
-/// The reasons for the databases whose findings are accepted.
+/// The databases whose findings users have accepted, each with the reason that they gave.
 #[derive(Clone, Debug, Default)]
 pub struct Acceptances {
-    /// The reasons by the name of the database. A name can also include one part of the database.
+    /// The reasons, keyed by `namespace/database`, or by `namespace/database/part` if only the
+    /// findings about one part are accepted.
     pub(super) named: BTreeMap<String, Str>,
     /// The reasons from `ACCEPT` annotations, by the kind and name of the annotated object.
     annotated: BTreeMap<(Str, PodKey), Str>,

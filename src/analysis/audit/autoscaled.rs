@@ -1,8 +1,9 @@
 //! Checks that a database in an autoscaled cluster has required anti-affinity for hosts, and a
 //! PodDisruptionBudget.
 //!
-//! An anchor can only forbid the removal of a node. A constraint also tells the autoscaler which
-//! node to start first and which smaller machine will do, and it works while Quorate is down.
+//! Quorate's anchor pods can only keep the autoscaler from removing a node. Anti-affinity also
+//! tells the autoscaler which node to start first and which smaller machine will do, and it works
+//! while Quorate is down.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +21,8 @@ use crate::snapshot::Member;
 use crate::steps::Step;
 
 /// Returns two sets of databases: those without required anti-affinity, and those without a
-/// PodDisruptionBudget. Both are empty if the cluster has no autoscaler.
+/// PodDisruptionBudget. Databases that can lose no member anyway are left out. Both sets are empty
+/// if the cluster has no autoscaler.
 pub(crate) fn unprepared_for_autoscaler(question: &AuditQuestion<'_>) -> [BTreeSet<String>; 2] {
     if !has_autoscaler(question) {
         return Default::default();
@@ -61,7 +63,8 @@ pub(super) fn finding<'a>(
     let remedy = if let Err(down) = members_are_up(replay.view, group, None, &BTreeSet::new()) {
         Obstacle::from(down).into_step().into()
     } else if let Some(Member { pod, .. }) = group.pods.voters().find(shares_host) {
-        // Nothing proves that the autoscaler adds a node that this member and its volume can use.
+        // Required anti-affinity would force this member off the host that it shares, and the
+        // autoscaler may not add a node that the member and its volume can use.
         Step::manual(format!(
             "first move the members apart: {} shares its host, and could stay pending with this \
              rule. Then run this command again",

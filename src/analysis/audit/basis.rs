@@ -21,7 +21,7 @@ pub struct Basis {
     /// How many members the database needs to serve, for example `2 of 3 members`.
     pub needs: String,
     pub facts: Vec<Fact>,
-    /// The assumption that makes the rule a guess.
+    /// If the quorum rule is only a guess, the assumption behind it.
     pub guess: Option<String>,
     /// What the rule assumes about the copies of the data.
     pub assumed_copies: Option<String>,
@@ -37,7 +37,7 @@ pub struct Basis {
     pub needs_roles: bool,
     /// An entry for `spec.requirements` of a PlacementPolicy that states this group's rule.
     pub requirement: Value,
-    /// The labels that all members have, for the selector of a policy.
+    /// The labels that all members share and are expected to keep, for the selector of a policy.
     #[serde(skip)]
     pub(crate) labels: BTreeMap<Str, Str>,
     /// Other fields that a PlacementPolicy needs to describe this group, such as `dependsOn`.
@@ -77,8 +77,9 @@ pub(super) fn engine(group: &GroupStanding<'_>) -> Option<&'static Engine> {
     group.definition.terms.engine.and_then(Engine::named).or_else(by_image)
 }
 
-/// Whether `--ask` has not been tried on this database, and could replace assumptions with facts.
-/// It cannot for a plain replicated Redis, whose answer only names the master.
+/// Whether querying the running database with `--ask` could replace assumptions with facts. Returns
+/// false if that has been tried already, or if the answer would only name the primary, as with a
+/// plain replicated Redis.
 pub(crate) fn can_ask(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
     let groups = view.snapshot().groups();
     let pod = group.pods.voters().next().filter(|_| !group.definition.terms.is_answered);
@@ -113,8 +114,8 @@ fn facts(group: &GroupStanding<'_>) -> Vec<Fact> {
         (SizeSource::StatefulSet, _) => Fact::read(size, "spec.replicas of its StatefulSets"),
         _ => Fact::assumed(format!("{size}, as its pods suggest")),
     }];
-    // The database's own answer lists the members of this requirement, so the fact about where the
-    // size comes from does not apply.
+    // The running database has itself listed the members of this requirement, so drop the fact that
+    // says where their number comes from.
     if definition.terms.is_answered && definition.terms.subset.is_some() {
         facts.clear();
     }

@@ -20,8 +20,8 @@ use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
 /// Once it is used up, the remaining nodes are only checked for evictions that budgets refuse from
 /// the start.
 const WORK_MAX: usize = 10_000_000;
-/// How many eviction orders are simulated for a node. Its drain is reported as blocked only if it
-/// is blocked in all of them.
+/// The most eviction orders that are simulated for a node. Its drain is reported as blocked only if
+/// it is blocked in all of them.
 const COURSES_MAX: usize = 6;
 
 /// Pods that a drain cannot evict.
@@ -40,8 +40,8 @@ enum DrainObstacle<'a> {
     Pending(&'a AuditedBudget<'a>, PendingCause),
     /// The budget protects a primary, and the operator does not switch over to another member.
     Switchover(NoSwitchover),
-    /// Longhorn keeps its budget because the node has the last copy of a volume. The text is the
-    /// reason for the report.
+    /// Longhorn keeps its PodDisruptionBudget because the node has the last copy of a volume. The
+    /// string is the explanation that the report shows.
     LastCopy(String),
 }
 
@@ -89,7 +89,8 @@ pub(super) fn blocked<'a>(
 }
 
 /// Simulates the drain of a node in several orders, and returns the pods of those budgets that
-/// block it in every order.
+/// block it in every order. Each simulated placement of a pod is subtracted from `placements_left`.
+/// If that is 0 at the start, evicted pods are not scheduled again.
 fn always_held(drains: &Drains<'_>, node: NodeIndex, placements_left: &mut usize) -> Vec<Held> {
     let skips_scheduling = *placements_left == 0;
     let first = Variation { ignores_returns: true, skips_scheduling, ..Variation::default() };
@@ -182,7 +183,8 @@ impl PendingCause {
         }
     }
 
-    /// Returns the end of the sentence "these pods cannot start on another node, because …".
+    /// Returns the clause that follows "these pods cannot start on another node", such as ",
+    /// because of their volumes". The clause is empty for `Other`.
     fn clause(&self) -> String {
         match self {
             Self::Volumes => ", because of their volumes".to_owned(),

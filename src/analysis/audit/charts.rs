@@ -64,8 +64,9 @@ impl Chart {
 }
 
 /// Returns the warning that a Helm upgrade undoes a change of this PodDisruptionBudget, or an empty
-/// string. A budget also counts as part of the database's chart if its name starts with the name of
-/// the release, because charts name their objects that way.
+/// string if the budget is not from a chart. `database` has the release name and the chart of the
+/// database that the budget covers. A budget without Helm's labels also counts as part of that
+/// chart if its name starts with the release name, because charts name their objects that way.
 pub(super) fn budget_note(budget: &ObjectMeta, database: Option<(&str, Chart)>) -> &'static str {
     let is_of_release =
         database.is_some_and(|(release, chart)| chart.is_owner && budget.name.starts_with(release));

@@ -26,8 +26,8 @@ fn finding(
         });
     }
 
-    // Report the narrowest level at which a failure stops the dependency: a host says more than its
-    // zone.
+    // Report only the narrowest level at which a failure stops the dependency. If the failure of
+    // one host stops it, the failure of that host's zone obviously does too.
     let all = stops.possible().filter(|stop| stop.short.key == *name);
     let level = all.clone().max_by_key(|stop| stop.level != DECLARED)?.level;
     let there = all.filter(|stop| stop.level == level);

@@ -8,7 +8,8 @@ use crate::groups::Applies;
 use crate::model::Str;
 use crate::placement::GroupStanding;
 
-/// A finding if the members of a database keep their data only in `emptyDir` volumes.
+/// Returns a finding if any member of the group keeps its data only in an `emptyDir` volume.
+/// Sentinels and arbiters are ignored, because they store no data.
 pub(super) fn finding(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> Option<Finding> {
     let definition = &group.definition;
     // Vault and unknown software may keep their data elsewhere. For them, an `emptyDir` counts as

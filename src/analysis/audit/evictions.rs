@@ -19,7 +19,8 @@ use crate::steps::{Command, Step};
 /// Why evictions can take more members than a group can lose.
 pub(super) enum Weakness {
     NoBudget,
-    /// The budgets in `names` allow the eviction of `at_once` members at the same time.
+    /// Evictions can take `at_once` members at the same time: as many as the budgets in `names`
+    /// allow, plus the members that no budget covers.
     TooLoose {
         names: Vec<Str>,
         at_once: u32,
@@ -60,14 +61,16 @@ pub(super) fn weakness(
         .then(|| Weakness::TooLoose { names: names.collect(), at_once })
 }
 
-/// Finds the groups that evictions can stop.
+/// Adds findings about the groups that evictions can stop, because their PodDisruptionBudgets are
+/// missing or too loose.
 pub(super) fn add_findings(
     budgets: &BudgetIndex<'_>,
     groups: &[GroupStanding<'_>],
     findings: &mut Findings<'_>,
 ) {
     let mut bare = Vec::new();
-    // Skip groups that can lose no member: any budget would either block drains or let them stop.
+    // Skip groups that can lose no member: any budget would either block drains, or let a drain
+    // stop the group.
     for group in groups.iter().filter(|group| group.is_tolerant() && group.placed > 0) {
         match weakness(budgets, group, findings.remedies().snapshot) {
             Some(Weakness::NoBudget) => bare.push(group),

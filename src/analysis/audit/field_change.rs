@@ -51,8 +51,8 @@ impl Operation {
     }
 }
 
-/// Sets the field that `steps` lead to in `object`, and appends the equivalent JSON Patch
-/// operations to `operations`.
+/// Sets the field that `steps` lead to in `object` to `new`, and appends the equivalent JSON Patch
+/// operations to `operations`. `path` is the JSON Pointer of `object` in the whole document.
 fn set(
     object: &mut Value,
     path: &str,

@@ -23,19 +23,19 @@ use crate::placement::{
 use crate::snapshot::{NodeSet, View};
 use crate::steps::{Command, Step};
 
-/// A host is reported for too many primaries if it has at least this many, and also at least twice
-/// its even share.
+/// The host with the most primaries is reported if it has at least this many, and also at least
+/// twice its even share.
 const PRIMARIES_MIN: u32 = 3;
 
-/// The most databases for which one audit searches for moves. Each trial of a move runs all filters
-/// on all nodes.
+/// The most groups for which an audit without a `focus` searches for moves. The search is slow,
+/// because each trial of a move runs all scheduler filters on all nodes.
 const SEPARATIONS_MAX: usize = 100;
 
 /// Collects findings.
 pub(super) struct Findings<'a> {
     remedies: Remedies<'a>,
     replay: Replay<'a>,
-    /// The number of databases that have needed a search for moves so far.
+    /// The number of groups that have needed a search for moves so far.
     separations: usize,
     /// If set, moves are searched only for the groups whose names start with this prefix.
     pub(super) focus: Option<String>,
@@ -122,8 +122,9 @@ impl<'a> Findings<'a> {
         }
     }
 
-    /// Adds a finding about domains whose failure stops a group. The finding's text gets the prefix
-    /// "the database stops" or "the database may stop".
+    /// Adds a finding about the domains in `stops`, whose failure stops a group. If that is certain
+    /// for any of them, the text gets the prefix "the database stops". Otherwise, it gets "the
+    /// database may stop", and the finding becomes `Incomplete` with a lower severity.
     fn add_stops(&mut self, group: &GroupStanding<'_>, stops: &[Stop<'_>], mut finding: Finding) {
         finding.domains = stops.iter().map(|stop| stop.domain.clone()).collect();
         finding.takes_quorum = stops.iter().any(|stop| stop.is_certain);
@@ -134,15 +135,15 @@ impl<'a> Findings<'a> {
             finding.severity =
                 if group.is_stateless_guess() { Severity::Low } else { Severity::Medium };
         }
-        // Drop an uncertain finding if the group's rule is not known, because its advice would rest
-        // on a rule that the database may not have.
+        // Drop an uncertain finding about a Ceph whose quorum rule cannot be derived from its
+        // pools, because the advice would rest on a rule that it may not have.
         if finding.takes_quorum || group.pods.why_without_rule().is_none() {
             self.add(finding);
         }
     }
 
-    /// Adds findings about policies that do not work as written. If `namespace` is set, policies
-    /// outside it are skipped, because their groups have not been examined.
+    /// Adds findings about policies that do not work as written. If `namespace` is set, the
+    /// policies of other namespaces are skipped, because their groups have not been examined.
     pub(super) fn add_policies(&mut self, groups: &[GroupStanding<'_>], namespace: Option<&str>) {
         let followed: BTreeSet<PodKey> = groups.iter().filter_map(policy_of).collect();
         let policies = self.view.snapshot().policies();
@@ -307,8 +308,8 @@ impl<'a> Findings<'a> {
     fn add_levels(&mut self, group: &GroupStanding<'_>, crowded: &[Stop<'_>]) {
         let domains = self.domains;
         let mut mendable = Vec::new();
-        // Start with the narrowest level, because a host that stops the database says more than its
-        // zone.
+        // Start with the narrowest level, so that a finding names a host before the zone that
+        // contains it.
         for (place, standing) in group.levels.iter().enumerate().rev() {
             let stops = crowded.iter().filter(|stop| standing.key == stop.level).copied();
             let (avoidable, others): (Vec<_>, Vec<_>) = stops.partition(|stop| stop.is_avoidable);
@@ -325,7 +326,8 @@ impl<'a> Findings<'a> {
         self.add_mendable(group, &mendable);
     }
 
-    /// Whether a domain exists only among the example nodes, so that its name would mislead.
+    /// Whether a domain exists only among the example nodes that Quorate makes up to audit
+    /// manifests. Its name would then mislead users.
     fn is_made_up(&self, stop: &Stop<'_>) -> bool {
         let snapshot = self.view.snapshot();
         snapshot.has_example_nodes() && !snapshot.gaps.selected.contains(stop.domain)
@@ -389,8 +391,9 @@ impl<'a> Findings<'a> {
         }
         let remedy =
             Separation { remedies: &self.remedies, replay: &self.replay, group, level }.remedy();
-        // If Quorate has only guessed which members the requirement counts, changing those members
-        // may be enough. So that advice comes before the moves.
+        // If only some of the pods count for this requirement, and the database has not confirmed
+        // which, it may be enough to reconfigure the database. So the advice for that comes before
+        // the moves.
         let terms = &group.definition.terms;
         let is_guess = terms.subset.is_some() && !terms.is_answered;
         let Some(advice) = terms.advice.filter(|_| is_guess) else { return remedy };

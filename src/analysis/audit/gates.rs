@@ -7,7 +7,7 @@ use super::report::{AuditReport, Finding, FindingKind, Severity};
 use crate::placement::map::Map;
 use crate::placement::{ClusterStanding, FailureDomains};
 
-/// A reason to fail.
+/// A condition on the findings that makes `quorate audit` exit with a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Gate {
     /// A single failure would stop a database that is built to lose a member, now or when all its
@@ -62,8 +62,9 @@ fn is_fragile(finding: &Finding) -> bool {
     matches!(finding.kind, FindingKind::Untolerant | FindingKind::SinglePoint)
 }
 
-/// Adds a finding for [`Gate::Fragile`] about each database that can lose no member. Without that
-/// gate, the audit does not report a database with a single member, because that risk is obvious.
+/// Adds a finding for [`Gate::Fragile`] about each database that can lose no member, unless it is
+/// down or has such a finding already. Without that gate, the audit does not report a database with
+/// a single member, because that risk is obvious.
 pub(crate) fn add_fragile(question: &AuditQuestion<'_>, map: &Map, report: &mut AuditReport) {
     let known = report.findings.iter().chain(report.accepted.iter().map(|one| &one.finding));
     let known: BTreeSet<&String> =

@@ -143,12 +143,13 @@ pub(super) fn finding(
         level.lost_by.is_empty()
             && spread.get(&level.key).is_some_and(|spread| *spread != Spread::Guaranteed)
     });
-    // With example nodes, report the narrowest level: every real cluster has hosts, but it may have
-    // no zones.
+    // With made-up example nodes, report the narrowest level: every real cluster has hosts, but it
+    // may have no zones.
     let mut lucky = lucky.filter(|_| !group.is_stateless_guess());
     let is_example = remedies.snapshot.gaps.has_example_nodes;
     let level = &if is_example { lucky.last() } else { lucky.next() }?.key;
-    // Skip this finding if a level is unsafe already, because that finding gives the same advice.
+    // With example nodes, skip this finding if the placement is avoidably unsafe at some level,
+    // because the finding about that level gives the same advice.
     if is_example && group.spread_levels().any(|it| it.quota.feasible && !it.lost_by.is_empty()) {
         return None;
     }
@@ -195,7 +196,8 @@ fn most_in_a_domain(
         let mut terms = terms.iter().filter(|term| term.topology_key == level.key);
         terms.any(|term| term.selector.matches(&classes[other].member.pod.labels))
     };
-    // Counts the most members that a domain can have if it has a member of `class`.
+    // Counts the most members that a domain can have if it has a member of `class`. `there` lists
+    // the classes that can run in that domain.
     let beside = |class: usize, there: &[usize]| {
         let others =
             there.iter().filter(|other| !avoids(class, **other) && !avoids(**other, class));
@@ -219,8 +221,8 @@ fn most_in_a_domain(
     most.max().unwrap_or(0).min(skewed.unwrap_or(usize::MAX))
 }
 
-/// Returns the most members that the hard topology spread constraints of class `one` allow in one
-/// domain, or `usize::MAX` if they set no limit.
+/// Returns how many of `members` the hard topology spread constraints of class `one` allow in one
+/// domain of `level`. Returns `usize::MAX` if no such constraint selects all of `members`.
 fn most_by_skew(
     view: &View<'_>,
     level: &LevelDomains,

@@ -17,8 +17,8 @@ pub(super) const RENDER: &str =
     "audit the cluster, or give --manifests the output of helm template or kubectl kustomize";
 
 pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
-    // Most gaps only mean that the input lacks a fact. The first three are real risks in the
-    // cluster, so they get a higher severity.
+    // Most gaps only mean that the input lacks a fact. `NoPrimary`, `NoOperator` and `DataLocation`
+    // are real risks in the cluster, so they get a higher severity.
     let severity = match gap {
         Gap::NoPrimary | Gap::NoOperator => Severity::High,
         Gap::DataLocation => Severity::Medium,
@@ -42,8 +42,8 @@ pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
 /// Returns a finding if the user may not list some kinds of objects, because whole databases and
 /// findings can then be missing from the result.
 pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
-    // Ignore kinds such as quotas. They decide whether a new pod is admitted, and not which failure
-    // stops a database.
+    // Ignore kinds such as ResourceQuota. They only decide whether a new pod is admitted, and do
+    // not affect which failure stops a database.
     let kinds = view.snapshot().forbidden.iter().filter(|kind| !AdmissionRule::is_plural(kind));
     let kinds: BTreeSet<Str> = kinds.cloned().collect();
     let gap = Gap::Forbidden(kinds.clone());

@@ -10,7 +10,7 @@ use crate::model::{Labels, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::{Group, Member, PodInfo, Snapshot};
 
-/// The endings of labels that differ from pod to pod, or from version to version.
+/// The endings of label keys whose values differ from pod to pod, or from version to version.
 const VARYING: [&str; 5] = ["hash", "pod-name", "pod-index", "version", "chart"];
 /// The endings of label keys that hold the current state of a pod. Such a label can change even if
 /// the pod template sets its initial value.
@@ -25,7 +25,8 @@ const OF_NODE: [&str; 2] = ["topology.", "failure-domain."];
 /// The beginning of the labels that Kubernetes recommends for the name of an application.
 const RECOMMENDED: &str = "app.kubernetes.io/";
 
-/// Returns the labels that all these pods share, and that each pod has unchanged from its creation.
+/// Returns the labels that all these pods share, and that a replacement pod is expected to have
+/// too. Labels that seem to hold a pod's state, version or location are left out.
 pub(super) fn lasting(
     snapshot: &Snapshot,
     definition: &Definition,

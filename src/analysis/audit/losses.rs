@@ -120,7 +120,7 @@ pub(crate) fn lost_hosts(
     Ok(hosts)
 }
 
-/// Asks each group whether it serves without its members on these hosts.
+/// Returns which groups stop, may stop or are down already if these hosts are lost.
 fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStanding<'_>]) -> IfLost {
     let lost = question.lost;
     let left_out = question.view.snapshot().gaps.left_out();
@@ -196,8 +196,10 @@ fn note_failover(
     notes.insert(group.key.to_string(), note);
 }
 
-/// Returns the kind of outage that clients see when `short` lacks members. A milder kind, such as a
-/// wait for a promotion or a new pooler, applies only if the rest of the database survives.
+/// Returns the kind of outage that the clients of `group` see if these hosts fail. `short` is the
+/// group that then lacks members: `group` itself, or one that it depends on. A milder kind than
+/// `Stops`, such as a wait for a promotion or a new pooler, applies only if `short` is `group`, and
+/// the rest of the database survives.
 fn outage(
     group: &GroupStanding<'_>,
     short: &GroupStanding<'_>,
@@ -215,7 +217,8 @@ fn outage(
     if is_milder { own } else { Outage::Stops }
 }
 
-/// Whether this missing fact could make a group stop although it seems to survive the losses.
+/// Whether this missing fact could make a group stop although it seems to survive the failures in
+/// `lost`. `loses_members` is whether these failures take any member of the group.
 fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
     match gap {
         // The members that these gaps are about are already counted as lost.

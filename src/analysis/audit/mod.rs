@@ -107,13 +107,15 @@ pub struct AuditQuestion<'a> {
     pub seed: u64,
 }
 
-/// Audits all databases in the question's cluster.
+/// Audits the databases of the cluster, or only those of `question.namespace` if it is set. Fails
+/// if `question.lost` names a failure domain that is unknown or ambiguous.
 pub fn audit(question: &AuditQuestion<'_>) -> Result<AuditReport, LossError> {
     audit_for(question, None)
 }
 
-/// Like [`audit`]. If `focus` is set, moves are searched only for the groups whose names start with
-/// that prefix.
+/// Like [`audit`]. If `focus` names a database, moves are searched only for the groups whose names
+/// start with `focus`, and that database also gets advice on a missing PodDisruptionBudget or
+/// anti-affinity.
 pub(crate) fn audit_for(
     question: &AuditQuestion<'_>,
     focus: Option<&str>,
@@ -186,7 +188,7 @@ pub(crate) fn audit_for(
     })
 }
 
-/// Moves the findings about databases that are down now before those about possible failures.
+/// Moves the findings about missing or failed members to the front if their database is down now.
 fn put_outages_first(findings: &mut [Finding], health: &MapHealth) {
     findings.sort_by_cached_key(|finding| {
         let is_outage =
@@ -206,7 +208,9 @@ fn keep_selected(findings: &mut Vec<Finding>, selected: &[GroupReport]) {
     });
 }
 
-/// Returns the audit's findings about these groups, without the findings about the whole cluster.
+/// Returns the findings about the placement and health of these groups. Unlike [`audit`], it leaves
+/// out the findings about the whole cluster, PodDisruptionBudgets, drains and the guarantees of
+/// manifests.
 pub fn findings_about(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,

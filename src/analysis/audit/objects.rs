@@ -84,8 +84,8 @@ impl Target {
         }
     }
 
-    /// Returns commands that fail if the object is no longer the one that the advice was written
-    /// for.
+    /// Returns commands that fail if the object in the cluster is no longer the one that the advice
+    /// was written for. Returns no commands for a Helm release.
     pub(super) fn guards(&self) -> Vec<Command> {
         let Self::Object { namespace, group, identity, .. } = self else { return Vec::new() };
         let guards = self.kubectl("wait").map(|wait| identity.guards(&wait, group, namespace));
@@ -106,15 +106,16 @@ impl Target {
         }
     }
 
-    /// Returns the `kubectl patch` command that sets a field. The path must not lead through a
-    /// list.
+    /// Returns the `kubectl patch` command that sets a field, or None if kubectl cannot change this
+    /// target, as with a Helm release. The path `field` must not lead through a list.
     pub(super) fn patch(&self, field: &str, value: &Value) -> Option<Command> {
         let patch = nested(field, value);
         Some(self.kubectl("patch")?.flag("--type", "merge").flag("--patch", patch))
     }
 
-    /// Whether this field is set in the custom resource. Quorate remembers only fields that contain
-    /// numbers, which spread constraints and weighted affinity terms do.
+    /// Whether this field is set in the custom resource. Quorate stores only fields that contain
+    /// numbers or switches, so others seem unset. Spread constraints and weighted affinity terms do
+    /// contain numbers.
     pub(super) fn has_field(&self, snapshot: &Snapshot, field: &str) -> bool {
         let Self::Object { namespace, group, kind, name, .. } = self else { return false };
         let key = PodKey::new(namespace.clone(), name.clone());
@@ -129,12 +130,13 @@ impl Target {
         (!values.is_empty()).then_some(FieldChange { namespace, group, kind, name, values })
     }
 
-    /// The command that opens the object in an editor.
+    /// Returns the `kubectl edit` command, or None if kubectl cannot change this target.
     pub(super) fn edit(&self) -> Option<Command> {
         self.kubectl("edit")
     }
 
-    /// The command that waits until a controller has restarted all pods after a change.
+    /// Returns the `kubectl rollout status` command that waits until all pods have restarted after
+    /// a change, or None if kubectl cannot change this target.
     pub(super) fn await_restarts(&self) -> Option<Command> {
         Some(self.kubectl("rollout status")?.flag("--timeout", WAIT_MAX))
     }
@@ -155,7 +157,8 @@ pub(super) fn nested(field: &str, value: &Value) -> Value {
 }
 
 /// Returns the `kubectl patch` command that sets a field. Returns `kubectl edit` instead if
-/// `by_hand` is set, or if no merge patch can set the field.
+/// `by_hand` is set, or if no merge patch can set the field. Returns None if kubectl cannot change
+/// the target, as with a Helm release.
 pub(super) fn command(
     target: &Target,
     fields: &PresetRemedy,
@@ -169,8 +172,9 @@ pub(super) fn command(
     }
 }
 
-/// Builds the remedy that changes one field of `target`. `value` is None if users have to work out
-/// the new value themselves.
+/// Builds the remedy that changes one field of `target`. The step is manual if there is no
+/// `command`, or if a GitOps tool would revert the change. `value` is None if users have to work
+/// out the new value themselves.
 pub(super) fn changed(
     target: &Target,
     field: &Str,

@@ -27,7 +27,8 @@ pub(crate) struct Obstacle {
 
 impl Obstacle {
     /// Explains why the search for moves has left too many members of this group in one domain.
-    /// Returns None if no domain has too many.
+    /// Returns None if no domain has too many, or if the pod that would replace the member to move
+    /// is not known.
     pub(crate) fn of(
         replay: &Replay<'_>,
         view: &View<'_>,
@@ -64,7 +65,8 @@ impl Obstacle {
         })
     }
 
-    /// Why a new pod would not land on one of the wanted nodes.
+    /// Explains why `pod`, the replacement of a member, would not land on one of the `wanted`
+    /// nodes.
     fn of_refusals(filters: &Framework, pod: &PodInfo, view: &View<'_>, wanted: &NodeSet) -> Self {
         let name = &pod.key.name;
         let filtered = filters.filter(pod, view).unwrap_or_default();

@@ -55,8 +55,9 @@ pub(super) fn finding(
     Some(Finding {
         text: format!("{}: {meaning}", facts.join("; ")),
         remedy: Remedy::from(steps),
-        // With a member missing, `placement` is checked too. Otherwise, a further crash that stops
-        // the database would clear this flag, and a failing CI job would pass.
+        // If a member is missing, also check `placement`, in which all placed members are healthy.
+        // Otherwise, a further crash that stops the database would clear `takes_quorum`, and a CI
+        // job that has failed so far would pass.
         takes_quorum: (!is_stopped && is_at_risk(group))
             || (is_short && group.established.is_none() && is_at_risk(placement)),
         ..Finding::about(group, severity, kind)

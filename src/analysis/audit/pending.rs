@@ -51,7 +51,7 @@ impl<'a> PendingMember<'a> {
         replay.check(&procedure.steps())?;
         procedure.grant.transpose()?;
         // A member without claims is tied to a host by its operator, which also selects the next
-        // one.
+        // host.
         if !pod.has_claims() {
             return Ok(self.procedure().advice());
         }
@@ -94,7 +94,8 @@ impl<'a> PendingMember<'a> {
     }
 
     /// Returns the advice to shrink the database to the members that have nodes. The advice is
-    /// empty unless these can still tolerate a loss, and shrinking removes none of them.
+    /// empty unless the operator can resize the database safely, shrinking removes none of these
+    /// members, and they can still tolerate the loss of one.
     pub fn run_only_placed(&self) -> Remedy {
         let group = &self.group;
         let placed = group.placed;

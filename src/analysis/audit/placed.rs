@@ -9,7 +9,7 @@ use crate::placement::{DomainMembers, FailureDomains, GroupStanding, LevelStandi
 use crate::snapshot::View;
 use crate::steps::Command;
 
-/// One level at which the domain of a member stops the database.
+/// A level, such as zones, at which the failure of a member's domain would stop its database.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoppingLevel {
     /// The node label that defines the level, such as `topology.kubernetes.io/zone`.
@@ -160,8 +160,8 @@ verified: {by: source, release: v1}
     fn a_well_placed_member_has_no_event_and_members_of_one_rack_count_once() {
         let nodes = ["a1", "a2", "b1", "c1"];
         check(&nodes, &[("a1", None), ("b1", None), ("c1", None)], &[]);
-        // The last member gets no event. Zone a stops the database, but the member there has
-        // reported it.
+        // The last member gets no event. A failure of zone a stops the database, but that member is
+        // in zone b.
         check(&["a1", "a2", "b1"], &[("a1", None), ("a2", None), ("b1", None)], &[]);
         let racks =
             |last| [("a1", Some("r1")), ("b1", Some("r2")), ("c1", Some("r3")), ("a2", Some(last))];

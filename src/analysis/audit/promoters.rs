@@ -13,7 +13,8 @@ use crate::snapshot::View;
 /// ready after 50 s, and by default a pod tolerates that for 5 minutes.
 pub(super) const REPLACED_AFTER: &str = "about 6 minutes";
 
-/// One finding for each operator whose working pods share a domain.
+/// Returns a finding for each operator that these groups need for a failover, and whose working
+/// pods are all in one failure domain. Levels that have only one domain are ignored.
 pub(super) fn findings(
     view: &View<'_>,
     domains: &FailureDomains,

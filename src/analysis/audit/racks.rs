@@ -15,8 +15,9 @@ const NODE_LABELS: &str = "nodeAffinityLabels";
 /// The key of the node label that users are advised to add for each rack.
 const RACK: &str = "rack";
 
-/// Returns the advice to tie each rack of the database to the domains that its members are in.
-/// `group` must show the members after they have been moved apart.
+/// Returns the advice to tie each rack of the database to the domains that its members are in, with
+/// the operator's `field` in `target`. `group` must show the members after they have been moved
+/// apart.
 pub(super) fn keep_apart(
     group: &GroupStanding<'_>,
     level: &LevelDomains,

@@ -25,7 +25,8 @@ pub struct Steps {
     /// What the user has to create before the move, such as a PersistentVolume. None if nothing.
     pub first: Option<String>,
     pub text: String,
-    /// A warning about the data that the commands destroy. Its last sentence has no full stop.
+    /// Always None. The field remains for programs that read a warning about destroyed data from
+    /// it.
     pub warning: Option<String>,
     pub commands: Vec<String>,
     /// The commands that wait until the member is back. Empty if its new pod gets another name.
@@ -55,7 +56,7 @@ impl<'a> Relocations<'a> {
         Self { view, remedies: Remedies::new(presets, pods, view.snapshot()) }
     }
 
-    /// What a user does to move a member.
+    /// Returns the steps that move a member to another node. `_other` is ignored.
     pub fn steps(
         &self,
         group: &GroupStanding<'_>,
@@ -84,7 +85,8 @@ impl<'a> Relocations<'a> {
         }
     }
 
-    /// How a user keeps new pods off these nodes while the member moves.
+    /// Returns the two steps that close these nodes to new pods before a move, and reopen them
+    /// afterwards.
     pub fn hold(&self, _group: &GroupStanding<'_>, _member: &Member, nodes: &[Str]) -> Hold {
         let [start, end] = closing_steps(nodes)
             .map(|step| HoldStep { text: step.text.clone(), command: lines(&[step]).concat() });

@@ -19,7 +19,7 @@ const NAME: &str = "app.kubernetes.io/name";
 #[derive(Debug)]
 pub(crate) struct Remedies<'a> {
     presets: FxHashMap<&'a Str, &'a Preset>,
-    /// Pods as they are declared, by uid.
+    /// The full API objects of the pods, by uid.
     pub(super) pods: FxHashMap<&'a Str, &'a api::Pod>,
     /// Whether Quorate runs in the cluster.
     pub(super) has_leader: bool,
@@ -57,7 +57,7 @@ impl<'a> Remedies<'a> {
         })
     }
 
-    /// The spec of a member as it is declared.
+    /// Returns the full pod spec of a member, or None if its pod is not in `self.pods`.
     pub(super) fn spec(&self, member: &Member) -> Option<&'a api::PodSpec> {
         self.pods.get(&member.pod.uid).map(|pod| &pod.spec)
     }
@@ -75,7 +75,8 @@ impl<'a> Remedies<'a> {
         GroupObject { fields, target, chart }
     }
 
-    /// The steps for a move of a member of this group.
+    /// Returns the procedure that writes the steps for the `planned` move of a member of this
+    /// group.
     pub(crate) fn procedure<'p>(
         &'p self,
         view: &'p View<'p>,

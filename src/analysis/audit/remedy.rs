@@ -47,7 +47,9 @@ impl Remedy {
     }
 
     /// Returns this remedy with `patch`, a JSON Patch that the API server has checked, as the
-    /// command of its last patching step. That is the step which `self.change` describes.
+    /// command of its last patching step. That is the step which `self.change` describes. The
+    /// remedy stays unchanged if it has no `change` or no such step, if a manual step follows that
+    /// step, or if `patch` is empty.
     pub(crate) fn with_patch(self, patch: &[Operation]) -> Self {
         let is_last =
             |step: &&mut Step| step.is_manual() || matches!(step.action, Action::Patch { .. });

@@ -33,7 +33,8 @@ const PAIRS_SHOWN_MAX: usize = 10;
 pub struct AuditReport {
     pub schema: &'static str,
     pub summary: Summary,
-    /// The findings, the worst first.
+    /// The findings that are not accepted. Those about current outages come first, and then the
+    /// most severe.
     pub findings: Vec<Finding>,
     /// The findings that users have accepted. They do not affect the exit code.
     pub accepted: Vec<Accepted>,
@@ -54,7 +55,7 @@ pub struct AuditReport {
     pub risk: Risk,
     pub primaries: PrimariesReport,
     pub unknown: Unknown,
-    /// The databases about which something is not known, or that are left out.
+    /// The databases about which a fact is missing, or that the audit has had to leave out.
     pub unknown_databases: BTreeSet<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_lost: Option<IfLost>,
@@ -72,14 +73,14 @@ pub struct Summary {
     pub groups: usize,
     /// The number of groups whose quorum rule is a guess.
     pub guessed: usize,
-    /// The number of groups that lose their quorum if one domain fails. Levels that have only one
-    /// domain do not count.
+    /// The number of groups that lose their quorum if one domain fails. Accepted findings, and
+    /// levels that have only one domain, do not count.
     pub lost_by_one_domain: usize,
-    /// The groups that have no quorum now.
+    /// The number of groups that have no quorum now.
     pub down: usize,
-    /// The groups about which something is not known.
+    /// The number of groups about which a fact is missing.
     pub unknown: usize,
-    /// How many findings of each severity.
+    /// The number of findings of each severity, without the accepted ones.
     pub findings: BTreeMap<Severity, usize>,
 }
 
@@ -89,9 +90,9 @@ pub struct Summary {
 pub enum Severity {
     /// There is no quorum, or the failure of one host would stop a database.
     Critical,
-    /// The failure of a wider domain would stop a database.
+    /// For example, the failure of a zone or rack would stop a database, or a policy is ignored.
     High,
-    /// Maintenance, or one more failure, would stop a database.
+    /// For example, a drain is blocked, or maintenance or a further failure could stop a database.
     Medium,
     Low,
     /// Good to know.
@@ -136,7 +137,8 @@ pub enum FindingKind {
 pub struct Finding {
     pub severity: Severity,
     pub kind: FindingKind,
-    /// The group that the finding is about, or None if it is about the whole cluster.
+    /// The group that the finding is about. None if it is about no single group, but for example
+    /// about the whole cluster or a policy.
     pub group: Option<String>,
     pub text: String,
     pub remedy: Remedy,
@@ -173,8 +175,9 @@ pub struct GroupReport {
     pub rule_is_guess: bool,
     /// The reason why this quorum rule applies to the group.
     pub rule_reason: Str,
-    /// The unit of the numbers below. It is voters, unless the database keeps the copies of its
-    /// data in different racks or on different hosts. Then it is racks or hosts.
+    /// What `can_lose` and the member counts in `levels` count. It is voters, unless the database
+    /// keeps the copies of its data in different racks or on different hosts. Then it is racks or
+    /// hosts.
     pub unit: &'static str,
     /// How many racks the database is configured with, if any.
     pub racks: Option<u32>,
@@ -229,7 +232,8 @@ pub enum Spread {
     Guaranteed,
     /// The pods name Quorate as their scheduler, which spreads them while there is room.
     Scheduler,
-    /// The rules also allow a placement in which the failure of one domain stops the database.
+    /// The rules also allow a placement in which the failure of one domain stops the database, or a
+    /// patch or a variable may change the rules.
     Allowed,
 }
 
@@ -256,7 +260,7 @@ pub struct PrimaryReport {
 pub struct ClusterLevel {
     pub key: Str,
     pub domains: usize,
-    /// The nodes that have the label.
+    /// The number of nodes that have the label `key`.
     pub nodes: usize,
 }
 
@@ -310,8 +314,8 @@ pub struct IfLost {
     pub down: Vec<String>,
     /// The groups that may stop, with what is not known about them.
     pub unknown: BTreeMap<String, String>,
-    /// The groups that lose members and survive only according to a guessed rule, each with the
-    /// assumption behind that guess.
+    /// The groups that survive only under an assumption, each with that assumption: a guessed
+    /// quorum rule, or that an operator which Quorate cannot see promotes a replica.
     pub assumed: BTreeMap<String, String>,
     /// Whether `--ask` could replace one of the guesses in `assumed` with the database's own
     /// answer.

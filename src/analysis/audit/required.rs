@@ -1,7 +1,8 @@
 //! Advice on the scheduling rules to add to manifests, where no pods exist yet that could be moved.
 //!
-//! Example nodes have zones, but most clusters have none, and a required constraint for zones
-//! leaves all pods pending on nodes without the label. So there, the advice starts with hosts.
+//! The example nodes that Quorate makes up for manifests have zones, but most clusters have none,
+//! and a required constraint for zones leaves all pods pending on nodes without the label. So with
+//! example nodes, the advice starts with hosts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,7 +37,8 @@ struct Entry {
 
 impl Remedies<'_> {
     /// Returns the advice that guarantees a safe spread of the group over `level`. `spread` says
-    /// how firmly the current manifests ensure it at each level.
+    /// how firmly the current manifests ensure it at each level. With example nodes, the advice is
+    /// about hosts instead of `level` until the spread over hosts is guaranteed.
     pub(super) fn require_spread(
         &self,
         group: &GroupStanding<'_>,
@@ -49,9 +51,9 @@ impl Remedies<'_> {
         let policy = format!("add a PlacementPolicy with mode: Required for {level}");
         let ours = format!("set schedulerName: {OURS} and {policy}");
         let is_ours = spread.get(level) == Some(&Spread::Scheduler);
-        // A scheduling rule needs labels that select the members, so none is possible if the group
-        // is only some pods of a StatefulSet. A policy's requirement with a selector has `subset`
-        // 0, and is fine.
+        // A scheduling rule needs labels that select the members, so no rule is possible if the
+        // group is only some pods of a StatefulSet. `subset` is 0 if a policy selects these pods by
+        // labels, and then a rule is possible.
         let has_rule = !is_ours && group.definition.terms.subset.is_none_or(|named| named == 0);
         let remedy = match has_rule {
             true => self.required_rule(group, level),
@@ -112,7 +114,8 @@ impl Remedies<'_> {
     }
 
     /// Returns the field and value that require this member's spread over `level`. Returns None if
-    /// no such field is known, or if the members could not satisfy the rule.
+    /// no such field is known, if no labels select the members, or if the members could not satisfy
+    /// the rule.
     fn entry(&self, group: &GroupStanding<'_>, level: &str, member: &Member) -> Option<Entry> {
         let preset = self.preset(group);
         let owners = self.snapshot.groups().owners(&member.pod);
@@ -125,7 +128,8 @@ impl Remedies<'_> {
             false => target.to_string(),
         };
         // Require a separate host for each member only if there are enough hosts. Otherwise, the
-        // advice is an even spread.
+        // advice is an even spread. Made-up example nodes always count as enough, because the real
+        // number of hosts is not known.
         let present = group.levels.iter().find(|it| *it.key == *level)?.domains as usize;
         let has_hosts = self.snapshot.gaps.has_example_nodes || present >= group.size as usize;
         let wants_own_hosts = level == HOST && has_hosts;
@@ -157,8 +161,8 @@ impl Remedies<'_> {
         let selector = LabelSelector { match_labels: labels.collect(), ..LabelSelector::default() };
         let selected = self.snapshot.selected(&group.key.namespace, &selector.compile().ok()?);
         let domains = is_apart.then(|| selected.len().max(group.size as usize));
-        // Do not advise a rule that needs more zones than exist. Users can add hosts, but not
-        // zones.
+        // Do not advise a rule that needs more zones or racks than exist. Only hosts are easy for
+        // users to add.
         (level == HOST || domains.is_none_or(|needed| needed <= present)).then_some(Entry {
             place,
             setting,
@@ -205,7 +209,7 @@ impl Entry {
     }
 }
 
-/// YAML in flow style, which stays valid if a screen breaks it at its spaces.
+/// Formats a value as YAML in flow style, which stays valid if a terminal wraps it at its spaces.
 fn in_one_line(value: &Value) -> String {
     let joined = |parts: Vec<String>| parts.join(", ");
     match value {

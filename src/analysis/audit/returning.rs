@@ -9,7 +9,9 @@ use crate::placement::{FailureDomains, GroupStanding, LevelDomains, UnitKind};
 use crate::snapshot::{Domain, PodInfo, View};
 use crate::steps::{Command, Step};
 
-/// Reports the narrowest domain that has too many members once the pending ones are back.
+/// Returns a finding if a domain will have more members than the group can lose once the pending
+/// members return to their volumes. Only the narrowest such domain is reported, and levels that are
+/// unsafe already are skipped.
 pub(super) fn finding(
     view: &View<'_>,
     domains: &FailureDomains,

@@ -24,7 +24,8 @@ pub(super) const STATEFUL_SET_APART: &str = "spec.template.spec.affinity.podAnti
 /// A change of the members' pod template.
 pub(super) struct RuleChange {
     pub remedy: Remedy,
-    /// Whether a member stays pending rather than break the rule.
+    /// Whether a member stays pending rather than break the rule. A correction always counts as
+    /// hard, even if the corrected rule is only preferred.
     pub is_hard: bool,
     /// Whether the change corrects a rule that the user has written, instead of adding a new one.
     pub is_correction: bool,
@@ -44,7 +45,9 @@ enum DeclaredSpread {
 }
 
 impl Remedies<'_> {
-    /// The changes after which schedulers keep the members apart over a level, the mildest first.
+    /// Returns alternative changes of the pod template that make schedulers spread the members over
+    /// `level`, the mildest first. Returns none if Quorate places the member already, or if no
+    /// known field would help.
     pub(super) fn rules(
         &self,
         group: &GroupStanding<'_>,
@@ -150,7 +153,8 @@ impl Remedies<'_> {
     }
 
     /// Completes a remedy that changes the pod template: records which members restart, and adds a
-    /// wait for a StatefulSet. If the restarts would be unsafe, the remedy becomes a manual step.
+    /// wait for a StatefulSet. `spec` is the resulting patch of the pod spec, if it is known. If
+    /// the update strategy makes the restarts unsafe, the remedy becomes a manual step.
     fn restarting(
         &self,
         remedy: Remedy,
@@ -161,7 +165,8 @@ impl Remedies<'_> {
         let set = PodKey::new(group.key.namespace.clone(), target.name().clone());
         let mut sets =
             group.pods.voters().filter_map(|member| self.snapshot.rollout_of(&member.pod));
-        // This update strategy would stop the database, so the command is left out, even as a hint.
+        // If an update strategy could restart several members at once, the change could stop the
+        // database. So the command is left out, even as a hint.
         if let Some(hazard) = sets.find_map(|set| set.update().hazard()) {
             let text = format!(
                 "first set the StatefulSet to OnDelete, because {hazard}. Then {}, and evict the \
@@ -277,7 +282,8 @@ impl Remedies<'_> {
         )
     }
 
-    /// Returns which spread or anti-affinity rule a member already has for this level.
+    /// Returns which spread or anti-affinity rule a member already has for this level. A rule whose
+    /// selector seems mistaken yields `SelectsNone` even if it is for another level.
     fn declared(&self, group: &GroupStanding<'_>, level: &str, member: &Member) -> DeclaredSpread {
         let terms = &member.pod.template.terms;
         let preferred =

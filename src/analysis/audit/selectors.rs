@@ -18,8 +18,8 @@ const SPREAD: &str = "topologySpreadConstraints";
 
 /// Returns the advice to replace the selector `wrong` with one that matches the members, and the
 /// patch of their pod spec. `own` are the labels of one member, and `labels` are those that all
-/// members share. `note` is a warning to append, such as that Helm undoes the change. If the field
-/// to patch is not known, the advice is a manual step.
+/// members share. `note` is a warning to append, such as that Helm undoes the change. Unless
+/// `target` is a StatefulSet and the field is found, the advice is a manual step without a patch.
 pub(super) fn correct(
     spec: Option<&PodSpec>,
     wrong: &Selector,

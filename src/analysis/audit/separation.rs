@@ -30,7 +30,8 @@ pub(super) struct Separation<'s, 'a> {
     pub remedies: &'s Remedies<'a>,
     pub replay: &'s Replay<'a>,
     pub group: &'s GroupStanding<'s>,
-    /// The widest level with a crowded domain.
+    /// The level over which the members are to be spread. If several levels have a domain with too
+    /// many members, this is the widest.
     pub level: &'s LevelDomains,
 }
 
@@ -151,7 +152,7 @@ impl<'s> Separation<'s, '_> {
     }
 
     /// Searches for moves, and checks that they are safe. Returns them with the resulting cluster
-    /// state.
+    /// state. Returns the obstacle if no move is found, or if one is unsafe.
     fn moves(&self) -> Result<(Vec<Procedure<'s>>, Progress), Obstacle> {
         let Self { remedies, replay, group, .. } = *self;
         let keys = std::slice::from_ref(&group.key);

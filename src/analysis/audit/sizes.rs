@@ -17,8 +17,9 @@ use crate::plugins::node_needs::selected_labels;
 const STATEFUL_SET_REPLICAS: &str = "spec.replicas";
 
 impl Remedy {
-    /// Appends a sentence such as "The command sets spec.members to 5". The text may offer several
-    /// options, and the reader has to know which one the command carries out.
+    /// Appends a sentence such as "The command sets spec.members to 5" if the remedy has exactly
+    /// one command that sets one field. The text may offer several options, and the reader has to
+    /// know which one the command carries out.
     pub(super) fn naming_command(self) -> Self {
         let values = self.change.as_ref().map_or(&[][..], |change| &change.values);
         let commands = self.steps.iter().flat_map(|step| &step.commands);
@@ -137,7 +138,8 @@ impl Remedies<'_> {
     }
 
     /// Tries one member fewer and one more. Returns the sizes with which the group, spread over
-    /// this many `domains`, would survive the loss of any one domain.
+    /// this many `domains`, would survive the loss of any one domain. Returns none if the number of
+    /// members does not decide that, as for a database that counts racks.
     fn fitting_sizes(&self, group: &GroupStanding<'_>, domains: u32) -> Vec<u32> {
         let size = group.size;
         let rule = group.rule;
@@ -216,8 +218,8 @@ impl Remedies<'_> {
         let GroupObject { fields, target, .. } = self.object(group);
         let more = (group.size == 1).then(|| self.tolerate(group));
         let Some(owned) = &fields.budget else {
-            // No operator manages this budget, so adding members would not change it. It must be
-            // edited.
+            // As far as the preset shows, no operator manages this budget. Adding members would
+            // then not change the budget, so it must be edited.
             let Some(more) = more else { return own() };
             return own().reworded(|text| {
                 format!(
@@ -241,7 +243,7 @@ impl Remedies<'_> {
     }
 
     /// Whether changing one field safely resizes the database to `size` members: the operator moves
-    /// the data, enough members remain for all copies, and all remaining members are up.
+    /// the data, enough members remain for all copies, the database serves, and no member is down.
     pub(super) fn can_resize(&self, group: &GroupStanding<'_>, size: u32) -> bool {
         let GroupObject { fields, target, .. } = self.object(group);
         let copies = if let Rule::Copies { factor, .. } = group.rule { factor } else { 1 };
@@ -255,7 +257,8 @@ impl Remedies<'_> {
     }
 
     /// Returns the advice to change the number of members. `sizes` lists the options for the text,
-    /// such as "3 or 5", and `size` is the number that the command sets.
+    /// such as "3 or 5", and `size` is the number that the command sets. The advice has no command
+    /// unless `can_resize` allows that size.
     pub(super) fn resized(&self, group: &GroupStanding<'_>, sizes: &str, size: u32) -> Remedy {
         let GroupObject { fields, target, chart } = self.object(group);
         let text = format!("run {sizes} members");
@@ -280,8 +283,9 @@ impl Remedies<'_> {
             return changed(&target, &field, text, None, None);
         }
 
-        // The command cannot simply set `size`. The members may be split over several objects,
-        // which a person then has to edit. And the field may not count `plus` of the members.
+        // The command cannot always set the field to `size`. If the members are split over several
+        // objects, a person has to edit them. And some fields leave out `plus` members, such as a
+        // number of replicas that does not include the primary.
         let preset = self.preset(group);
         let is_changed =
             |one| Target::of(self.snapshot, group, preset, fields, Some(one)) == target;

@@ -19,7 +19,7 @@ const SPOT_LABELS: [(&str, &str); 8] = [
     ("node.kubernetes.io/lifecycle", "spot"),
 ];
 
-/// A finding if the database stops without its members on spot nodes.
+/// Returns a finding if the group would lose its quorum without its members on spot nodes.
 pub(super) fn finding(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Finding> {
     let label = |member: &Member| spot_label(&view.nodes().info(member.node).labels);
     let on_spot: Vec<&Member> = group.pods.voters().filter(|one| label(one).is_some()).collect();

@@ -9,7 +9,8 @@ use crate::groups::Membership;
 use crate::model::Str;
 use crate::snapshot::View;
 
-/// Pods with persistent volumes that are in no group.
+/// The pods that have PersistentVolumeClaims but belong to no known database. Pods that run only
+/// once, such as those of Jobs, are left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Unknown {

@@ -18,7 +18,8 @@ pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport,
 }
 
 /// Like [`drain`], with two options. `quorate` replaces Quorate's default profile. `copy` is a
-/// second snapshot of the cluster, which speeds up a drain of many nodes.
+/// second snapshot of the cluster, which speeds up a drain of many nodes. With it, only one order
+/// of evictions is simulated.
 pub(crate) fn drain_with(
     question: &AuditQuestion<'_>,
     quorate: Option<&Framework>,
@@ -55,7 +56,8 @@ pub(crate) fn drain_with(
     Ok(report)
 }
 
-/// The nodes with these names, each once.
+/// Returns the nodes with these names, each once. Fails if a name is not that of a node in the
+/// cluster.
 pub(super) fn nodes_named(view: &View<'_>, names: &[Str]) -> Result<Vec<NodeIndex>, LossError> {
     let mut nodes: Vec<NodeIndex> = Vec::new();
     for name in names {

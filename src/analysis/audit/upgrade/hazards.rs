@@ -90,9 +90,10 @@ impl Upgrade<'_> {
         report
     }
 
-    /// Reports the databases that keep their data in `emptyDir` volumes. Only a database with a
-    /// single member counts as losing data, because other members restore it. A single Redis does
-    /// not count either, because it is usually a cache.
+    /// Reports the databases on these nodes that keep their data in `emptyDir` volumes. A database
+    /// with a single member becomes a `LosesData` obstacle, unless its engine is unknown or is
+    /// Redis, which is usually a cache. The rest are only listed in `report.wiped`: in a larger
+    /// database, the other members restore the data.
     fn add_empty_dirs(
         &self,
         nodes: &NodeSet,
@@ -161,7 +162,7 @@ impl Upgrade<'_> {
 
 /// Whether a short outage of this group during an upgrade is reported as an obstacle. It is not for
 /// a group that can lose no member, for a pooler, which has no data and is back in seconds, or for
-/// RabbitMQ's operator, whose pods wait for each other in a hook.
+/// a database of RabbitMQ's operator, whose members wait for each other in a hook.
 pub(super) fn must_serve(group: &GroupStanding<'_>) -> bool {
     group.is_tolerant() && !group.key.part.starts_with("pooler") && group.key.preset != "rabbitmq"
 }

@@ -23,7 +23,8 @@ pub(super) struct Rollout<'a> {
     pub has_guard: bool,
     pub seed: u64,
     pub cluster: Snapshot,
-    /// The pods that have no node at the moment, each as it was on its last node.
+    /// The pods that wait for a node: those that were pending before the upgrade, and evicted pods,
+    /// each as it was on its last node.
     pub absent: BTreeMap<PodKey, Arc<PodInfo>>,
     pub placements: usize,
     pub has_lacked_room: bool,
@@ -97,8 +98,9 @@ impl<'a> Rollout<'a> {
         }
     }
 
-    /// Stores the replacement of the pod `key` on `node`, with the status that the pod has before
-    /// the upgrade. If `node` is empty, the replacement is pending.
+    /// Stores the replacement of the pod `key` on `node`, with these labels. If `node` is empty,
+    /// the replacement is pending. Otherwise, it gets the status from before the upgrade, if the
+    /// pod had a node then.
     fn write(&mut self, key: &PodKey, labels: &Labels, node: &str) {
         let controllers = self.today.controllers;
         let Some((old, mut new)) = controllers.declared(key).zip(controllers.next_pod(key)) else {
@@ -148,7 +150,7 @@ impl<'a> Rollout<'a> {
     }
 
     /// Adds a healthy copy of the node `old`, with copies of its per-node pods such as DaemonSet
-    /// pods.
+    /// pods. Returns None, and adds nothing, if the input has no Node object for `old`.
     pub(super) fn add_successor(&mut self, old: NodeIndex) -> Option<()> {
         let api::Objects { nodes, csi_nodes, .. } = self.upgrade.objects;
         let name = self.cluster.nodes().name(old).clone();

@@ -19,7 +19,8 @@ pub(crate) struct UpgradeReport {
     pub obstacles: Vec<Obstacle>,
     /// The databases and poolers that are down until their pods run again.
     pub interrupted: BTreeSet<String>,
-    /// The databases whose members restart without their data.
+    /// The databases whose members restart without their data, except those for which that is
+    /// reported as an obstacle.
     pub wiped: BTreeSet<String>,
     pub deleted_pods: BTreeSet<String>,
     pub pending_pods: BTreeSet<String>,

@@ -31,8 +31,8 @@ impl Rollout<'_> {
         let mut steps = Vec::new();
         for (done, name) in order.iter().enumerate() {
             let Some(node) = self.cluster.nodes().find(name) else { continue };
-            // Derive a new seed for each drain. The seed 0 of the first order stays 0, which means
-            // no chance.
+            // Derive a new seed for each drain. The first order of the nodes has the seed 0, which
+            // stays 0 and turns off random choices.
             self.seed = self.seed.wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(32);
             if self.upgrade.replace {
                 self.add_successor(node);
@@ -73,8 +73,9 @@ impl Rollout<'_> {
         steps
     }
 
-    /// Simulates the drain of one node, and reports its obstacles. Only the databases of `pods` are
-    /// checked, because checking all would take too long in a large cluster.
+    /// Simulates the drain of one node, and reports its obstacles. `order` lists the nodes drained
+    /// so far, including this one. Only the databases of `pods` and of preempted pods are checked,
+    /// because checking all would take too long in a large cluster.
     fn drain(
         &self,
         node: NodeIndex,
@@ -124,8 +125,9 @@ impl Rollout<'_> {
         outcome
     }
 
-    /// Describes a blocked drain as an obstacle. The remedy is the one that the audit gives, unless
-    /// an earlier drain of this upgrade has caused the block.
+    /// Describes a blocked drain as an obstacle. `held` has the pods that the drain cannot evict.
+    /// The remedy is the one that the audit gives, unless `held` is None or an earlier drain of
+    /// this upgrade has caused the block. The remedy is then to add a node.
     fn explain(
         &self,
         drain: &Drain,
