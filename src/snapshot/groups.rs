@@ -123,10 +123,10 @@ impl Groups {
         self.by_key.iter()
     }
 
-    /// Whether a group only supports a database and is not a requirement of it. Examples are
-    /// routers without data of their own, or a host for backups, if no preset recognizes them. This
-    /// depends on the other groups of the database, so it is computed on each call. Also true for a
-    /// requirement that does not apply (see `is_idle`).
+    /// Whether a group is not a requirement of a database. This is so if the group does not apply
+    /// (see `is_idle`), or if it is an unrecognized workload that only supports the database, such
+    /// as routers without data or a host for backups. The answer depends on other groups, so it is
+    /// computed on each call.
     pub fn is_helper(&self, key: &GroupKey) -> bool {
         if self.is_idle(key) {
             return true;
@@ -148,30 +148,32 @@ impl Groups {
         self.by_key.range::<GroupKey, _>((first, Bound::Unbounded))
     }
 
-    /// The nodes with primaries, and how many each has.
+    /// Returns the nodes with primaries, and how many each has. Only the primaries of groups with
+    /// `Primaries::Balance` are counted.
     pub fn primaries(&self) -> &[(NodeIndex, u32)] {
         self.primaries.as_slice()
     }
 
-    /// Whether some group has members on both hosts.
+    /// Whether some group of at most [`SHARING_MAX`] members has members on both hosts.
     pub fn share(&self, one: NodeIndex, other: NodeIndex) -> bool {
         self.peers.share(one, other)
     }
 
     /// Returns the other hosts that have members of the same groups as `host`, in no particular
-    /// order.
+    /// order. Groups with more than [`SHARING_MAX`] members are ignored.
     pub(crate) fn peers(&self, host: NodeIndex) -> impl Iterator<Item = NodeIndex> {
         self.peers.of(host)
     }
 
-    /// The number of other hosts that have members of the same groups as `host`.
+    /// The number of other hosts that have members of the same groups as `host`. Groups with more
+    /// than [`SHARING_MAX`] members are ignored.
     #[inline]
     pub fn scatter_width(&self, host: NodeIndex) -> usize {
         self.peers.width(host)
     }
 
-    /// Returns each distinct size of the members on these nodes, with the number of members of that
-    /// size.
+    /// Returns each distinct size (CPU, memory, storage and volumes) among the members on these
+    /// nodes, with the number of members of that size.
     pub(crate) fn sizes_on(&self, nodes: &NodeSet) -> impl Iterator<Item = (MemberSize, u32)> {
         self.sizes.on(nodes)
     }
@@ -243,7 +245,8 @@ impl Groups {
         }
     }
 
-    /// Records a pending pod in its groups, so that the other members can leave room for it.
+    /// Records the groups of a pending pod. Each group in which the pod votes lists it as waiting,
+    /// so that the other members can leave room for it.
     pub(super) fn set_waiting(&mut self, pod: &Arc<PodInfo>, labels: &Labels) {
         let memberships = self.memberships(pod, labels);
         if memberships.is_empty() {
@@ -271,6 +274,7 @@ impl Groups {
     }
 
     /// Returns the pods that the StatefulSets of a group ask for, whether these pods exist or not.
+    /// A StatefulSet that gives the group no voters is skipped.
     pub fn replicas_of<'a>(&'a self, key: &'a GroupKey) -> impl Iterator<Item = Replica<'a>> {
         let sets = self.by_key.get(key).into_iter().flat_map(|group| &group.sets);
         sets.flat_map(move |(name, rack)| {
@@ -279,13 +283,13 @@ impl Groups {
         })
     }
 
-    /// How many members a StatefulSet asks for.
+    /// Returns how many pods a StatefulSet asks for, or None if the StatefulSet is not known.
     pub fn replicas(&self, set: &PodKey) -> Option<u32> {
         self.sets.get(set).map(|set| set.replicas)
     }
 
-    /// Whether a StatefulSet asks for a pod of this name. None if the name belongs to no
-    /// StatefulSet.
+    /// Whether a StatefulSet asks for a pod of this name, and is not being deleted. Returns None if
+    /// the name belongs to no known StatefulSet.
     pub(crate) fn is_wanted_by_set(&self, pod: &PodKey) -> Option<bool> {
         let (set, ordinal) = self.set_of_pod(pod)?;
         Some(set.has_ordinal(ordinal) && !set.terminating)
@@ -319,12 +323,14 @@ impl Groups {
         Some((self.sets.get(&PodKey::new(pod.namespace.clone(), name))?, ordinal.parse().ok()?))
     }
 
-    /// Whether a new template of a StatefulSet restarts all its pods, one at a time.
+    /// Whether a new template of a StatefulSet restarts all its pods, one at a time. True for an
+    /// unknown StatefulSet, because this is the default.
     pub(crate) fn restarts_in_turn(&self, set: &PodKey) -> bool {
         self.sets.get(set).is_none_or(|set| set.restarts_in_turn)
     }
 
-    /// Whether a StatefulSet creates a pod only when all lower ordinals are ready.
+    /// Whether a StatefulSet creates a pod only when all lower ordinals are ready. True for an
+    /// unknown StatefulSet, because this is the default.
     pub(crate) fn starts_in_order(&self, set: &PodKey) -> bool {
         self.sets.get(set).is_none_or(|set| set.starts_in_order)
     }

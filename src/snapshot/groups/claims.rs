@@ -40,7 +40,8 @@ impl Groups {
         }
     }
 
-    /// Returns the names of all claims of the same group as `claim`, including `claim` itself.
+    /// Returns the names of the claims that `Catalogue::claim_set` puts into one group with
+    /// `claim`, including `claim` itself. Returns no names if the claim belongs to no group.
     pub fn claims_beside(&self, claim: &ClaimInfo) -> impl Iterator<Item = &Str> {
         let set = self.set_of(claim);
         set.and_then(|set| self.claims.0.get(&set)).into_iter().flatten()
@@ -103,7 +104,7 @@ impl Groups {
 
 impl Snapshot {
     /// Returns the claims that a StatefulSet or an operator has created for this pod, and would
-    /// create again if they were deleted.
+    /// create again if they were deleted. This is inferred from the names and owners of the claims.
     pub(crate) fn own_claims<'a>(&self, pod: &'a PodInfo) -> Vec<&'a Str> {
         let groups = self.groups();
         let in_namespace = |name: &Str| PodKey::new(pod.key.namespace.clone(), name.clone());
@@ -137,9 +138,9 @@ impl Snapshot {
         if own.is_empty() { pod.named_claims().collect() } else { own }
     }
 
-    /// Returns the name of a StatefulSet that runs another part of this database, is scaled to
-    /// zero, and has left a volume. That part must have no other pods. The volume shows that the
-    /// part has run: Helm charts also have parts with zero replicas that never ran.
+    /// Finds another recognized part of this database that is scaled to zero, has no pods, and has
+    /// left a volume. Returns the name of its StatefulSet. The volume shows that the part has run:
+    /// Helm charts also have parts with zero replicas that never ran.
     pub(crate) fn part_at_zero(&self, key: &GroupKey) -> Option<&Str> {
         let groups = self.groups();
         let (part, _) = groups.siblings(key).find(|(_, group)| {
@@ -156,9 +157,9 @@ impl Snapshot {
         Some(&name.name)
     }
 
-    /// Returns the data source from which a new volume of the pod would be cloned. This matters
-    /// because a driver can create a clone next to its source, whichever node the scheduler
-    /// selects. Volumes that all nodes can reach are ignored.
+    /// Returns the data source from which a data volume of the pod would be cloned, if the volume
+    /// were deleted and created again. This matters because a driver can create a clone next to its
+    /// source, whichever node the scheduler selects. Volumes that all nodes can reach are ignored.
     pub(crate) fn source_of_new_volume(&self, pod: &PodInfo) -> Option<&DataSource> {
         let replaced = self.data_claims(pod);
         let claims = self.volumes.claims_of(pod).flatten();

@@ -22,7 +22,8 @@ pub(super) struct Controllers {
 }
 
 impl Controllers {
-    /// Returns `owner`, its controller, and so on up to the topmost known controller.
+    /// Returns `owner`, its controller, and so on up to the topmost known controller. The list has
+    /// at most `DEPTH_MAX` entries.
     pub fn above<'a>(&'a self, owner: Option<&'a OwnerReference>) -> Vec<&'a OwnerReference> {
         let next = |owner: &&'a OwnerReference| self.parents.get(&owner.uid);
         std::iter::successors(owner, next).take(DEPTH_MAX).collect()

@@ -14,15 +14,16 @@ pub(super) struct Families {
     /// For each namespace and tie (such as a shared Service), the names and uids of the
     /// StatefulSets that have the tie.
     tied: BTreeMap<(Str, Tie), BTreeMap<Str, Str>>,
-    /// The ties of StatefulSets that do not exist, as derived from their orphaned pods.
+    /// For each missing StatefulSet, what would link it to sibling StatefulSets, as derived from
+    /// its orphaned pods.
     of_orphans: BTreeMap<PodKey, Vec<Tie>>,
     /// The uids of the StatefulSets that have joined or left a family of sibling StatefulSets.
     changed: Vec<Str>,
 }
 
 impl Families {
-    /// Returns the family of the first of these ties that several StatefulSets in the namespace
-    /// have. Returns None if no tie is shared.
+    /// Finds the first of these ties (such as a Service) that several StatefulSets in the namespace
+    /// share, and returns its family. Returns None if no tie is shared.
     pub fn of<'a>(&self, namespace: &Str, ties: &'a [Tie]) -> Option<&'a Family> {
         let is_shared = |tie: &&Tie| {
             self.tied.get(&(namespace.clone(), (*tie).clone())).is_some_and(|sets| sets.len() > 1)

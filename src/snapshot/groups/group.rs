@@ -27,20 +27,20 @@ pub struct Group {
     /// The names of the StatefulSets that ask for at least one voter, each with the rack that its
     /// template declares.
     pub(super) sets: BTreeMap<Str, Option<Str>>,
-    /// The number of voters in the list of peer addresses that the group's StatefulSets share. 0
-    /// without such a list.
+    /// The number of addresses in the list of peers that the group's StatefulSets share. 0 without
+    /// such a list, or if the group's rule is not `Rule::Majority`.
     pub(super) listed: u32,
     /// A lower bound for the group's size while the next member is placed: see
     /// [`Self::expect_third_voter`].
     expected: u32,
     /// How many voters the custom resources ask for. None if that is not known.
     declared: Option<u32>,
-    /// The rule that a switch in a custom resource selects. None if no such switch is on.
+    /// The rule that a boolean field of the custom resource selects. None if no such field is true.
     switched: Option<Rule>,
     /// The other settings in custom resources that affect the rule.
     settings: Option<Box<Settings>>,
     /// The definition of the member with the most complete settings, such as a primary. It applies
-    /// to the whole group.
+    /// to the whole group. None unless an engine reads the settings of the members.
     stated: Option<Arc<Definition>>,
     /// How many arbiters (members without data) the StatefulSets ask for. They are counted only if
     /// they affect the rule.
@@ -118,13 +118,15 @@ impl Group {
         self.apart_by(definition).filter(|_| self.is_of_pools() || self.racks().len() < 2)
     }
 
-    /// Returns why the rule cannot be derived from Ceph's pools. The database may then tolerate
-    /// more or fewer failures than Quorate assumes.
+    /// For the OSDs of Ceph, returns why no rule can be derived from the pools. The database may
+    /// then tolerate more or fewer failures than Quorate assumes. Returns None if the pools give a
+    /// rule, and for all other groups.
     pub(crate) fn why_without_rule(&self) -> Option<&Str> {
         self.doubt_about_rule().filter(|_| self.is_of_pools())
     }
 
-    /// Whether this group's rule comes from the settings of Ceph's pools.
+    /// Whether this group's rule comes from the settings of Ceph's pools. This is true even if no
+    /// rule could be derived from them.
     pub(crate) fn is_of_pools(&self) -> bool {
         self.settings.as_ref().is_some_and(|settings| settings.is_of_pools)
     }
@@ -134,8 +136,8 @@ impl Group {
         self.settings.as_ref().map_or(&[], |settings| &settings.facts)
     }
 
-    /// Returns what is assumed or unknown about the copies of the data. Returns None if a policy
-    /// states the rule.
+    /// Returns a note on what is read, assumed or unknown about the copies of the data. Returns
+    /// None if there is no such note, or if a policy states the rule.
     pub(crate) fn doubt_about_copies<'a>(&'a self, definition: &'a Definition) -> Option<&'a Fact> {
         let declared = self.settings.as_ref().and_then(|settings| settings.copies.as_ref());
         declared.or(definition.terms.copies.as_ref()).filter(|_| !definition.is_rule_of_policy)
@@ -233,9 +235,9 @@ impl Group {
         (seen.max(named.min(MEMBERS_MAX)).max(self.expected), SizeSource::Ordinals)
     }
 
-    /// Raises the size of a quorum of two voters to three. Two voters can lose none, so nothing
-    /// would keep the second out of the first one's failure domain. But a restore from a backup
-    /// creates one pod at a time, so a third voter is about to come.
+    /// Expects a third voter if the group has the size 2 and can lose no voter. With two voters,
+    /// nothing would keep the second out of the first one's failure domain. This is meant for a
+    /// restore from a backup, which creates one pod at a time, so that a third voter is likely.
     pub(in crate::snapshot) fn expect_third_voter(&mut self, definition: &Definition) {
         if self.size(definition).0 == 2 && self.rule(definition, 2).tolerance(2) == 0 {
             self.expected = 3;
@@ -243,7 +245,8 @@ impl Group {
     }
 
     /// Returns how many voters are extra pods of a Deployment's rolling update. The real size of
-    /// each Deployment is taken from its ReplicaSet with the most pods.
+    /// each Deployment is taken from its ReplicaSet with the most pods. Returns 0 if a StatefulSet
+    /// asks for voters of this group.
     fn surge(&self) -> usize {
         let mut sets: BTreeMap<(&str, Option<&Str>), usize> = BTreeMap::new();
         let mut pods = 0;
@@ -349,8 +352,8 @@ impl Group {
         }
     }
 
-    /// Whether this group only supports `other`, which has the same owner. This is so if only
-    /// `other` has claims, or if this group is a single pod that runs a different program than the
+    /// Whether this group only supports `other`, a group of the same database. This is so if only
+    /// `other` has claims, or if this group is a single pod whose image differs from that of the
     /// several pods of `other`.
     pub(super) fn helps(&self, other: &Self) -> bool {
         let has_claims = |group: &Self| group.pods().any(|pod| pod.has_claims());
@@ -361,8 +364,8 @@ impl Group {
     }
 
     /// Whether the group looks like a database for a better reason than having a volume: a preset,
-    /// an engine or a policy recognizes it, its name suggests a database, or several pods have
-    /// claims.
+    /// an engine or a policy recognizes it, its name or image suggests a database, or several pods
+    /// have claims.
     pub(crate) fn resembles_database(&self, key: &GroupKey) -> bool {
         let is_known = self.definition().is_some_and(|definition| !definition.is_unknown());
         // Skip pods whose image has a known engine. If they were a database, that engine would have
@@ -400,9 +403,9 @@ fn voting_set(member: &Member) -> Option<&Str> {
     member.pod.stateful_set().filter(|_| member.membership.voter)
 }
 
-/// Whether the pod's StatefulSet does not sort after `first`. Each StatefulSet of a group has a pod
-/// with the lowest ordinal, but only that of the first is the predicted primary. Always true if the
-/// primary is not predicted by ordinal.
+/// Whether the pod's StatefulSet is `first`, or sorts before it. If a group has the StatefulSets
+/// `a` and `b`, this makes `a-0` the predicted primary, and not `b-0` too. Also true if the primary
+/// is not predicted by ordinal, the pod has no StatefulSet, or `first` is None.
 fn is_first(pod: &PodInfo, membership: &Membership, first: Option<&Str>) -> bool {
     let own = pod.stateful_set().filter(|_| is_by_ordinal(membership));
     own.is_none_or(|own| first.is_none_or(|first| own <= first))

@@ -16,7 +16,8 @@ use crate::groups::{Definition, GroupKey, MEMBERS_MAX, ordinal, without_numbers}
 use crate::model::{PodKey, Str, later};
 use crate::snapshot::{PodInfo, Snapshot};
 
-/// A controller creates a pod and its claims, or several members at once, within this time.
+/// Objects that are created within this time of each other are taken as created together, such as a
+/// pod and its claims, or several members.
 pub(crate) const CREATED_TOGETHER: Duration = Duration::from_secs(5);
 
 /// A group as it was before it began to grow.
@@ -37,7 +38,8 @@ struct Voter<'a> {
 
 impl Snapshot {
     /// Returns the group without the members that are being added to it. Returns None if no member
-    /// is new, or if the database has never run.
+    /// is new, if the database has never run, or if new members cannot be recognized, as in
+    /// manifests.
     pub(crate) fn established(
         &self,
         key: &GroupKey,
@@ -81,7 +83,7 @@ impl Snapshot {
     }
 
     /// Whether any voter of a group has or had a volume. Voters that currently have no pod are
-    /// included.
+    /// included. Always false if the group's StatefulSets ask for more than `MEMBERS_MAX` voters.
     pub(crate) fn has_volumes(&self, key: &GroupKey) -> bool {
         let group = self.groups.get(key).filter(|group| group.wanted <= MEMBERS_MAX);
         let voters = group.map(|group| self.voters(key, group)).unwrap_or_default();
@@ -129,7 +131,8 @@ impl Snapshot {
                 || set.iter().all(|voter| ordinal(&voter.name).is_none())
                 || set.iter().any(|voter| voter.has_node);
             // The creation time of the oldest claim among the members that have a higher ordinal
-            // and are not new.
+            // and are not new. None while there is no such member, and `Some(None)` if the time is
+            // not known.
             let mut behind: Option<Option<Timestamp>> = None;
             for voter in set {
                 let created = self.claims_created(voter);
@@ -168,9 +171,9 @@ impl Snapshot {
         !may_have_run && !voter.claims.iter().any(|claim| self.volumes.has_or_had_volume(claim))
     }
 
-    /// Returns how many members are new, among those that only the custom resource asks for. Each
-    /// unused claim that has or had a volume, and is named like the voters' claims, belongs to a
-    /// lost member, which is not new.
+    /// Of the members that only the custom resource asks for, returns how many are new and not
+    /// lost. One member is taken as lost for each unused claim that has or had a volume, and is
+    /// named like the voters' claims.
     fn left_to_operator(&self, key: &GroupKey, size: u32, voters: &[Voter<'_>]) -> usize {
         let missing = (size as usize).saturating_sub(voters.len());
         let used: BTreeSet<&PodKey> = voters.iter().flat_map(|voter| &voter.claims).collect();
@@ -189,14 +192,15 @@ impl Snapshot {
 }
 
 impl Voter<'_> {
-    /// Returns the voter's name without the ordinal, which is the name of its StatefulSet.
+    /// Returns the voter's name without its ordinal, such as `db` for `db-2`. If a StatefulSet
+    /// creates the voter, this is the name of that StatefulSet.
     fn stem(&self) -> &str {
         let numbered = self.name.rsplit_once('-').filter(|_| ordinal(&self.name).is_some());
         numbered.map_or(&self.name, |(stem, _)| stem)
     }
 }
 
-/// Whether two groups are shards of the same kind.
+/// Whether two groups are shards of the same kind: the names of their parts differ only in numbers.
 fn is_alike(one: &Definition, other: &Definition) -> bool {
     without_numbers(&one.part) == without_numbers(&other.part)
 }

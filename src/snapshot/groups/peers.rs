@@ -4,8 +4,9 @@ use rustc_hash::FxHashMap;
 
 use crate::snapshot::node_set::NodeIndex;
 
-/// Groups with more members than this are ignored when pairs of hosts are counted. They share hosts
-/// with nearly every other host anyway, and their pairs would take more memory than all the rest.
+/// Groups with more members than this are ignored when pairs of hosts are counted. Such a group
+/// links nearly all hosts anyway, and its pairs would take more memory than those of all other
+/// groups.
 pub const SHARING_MAX: usize = 64;
 
 /// For each host, the other hosts that have members of the same groups, each with the number of
@@ -16,18 +17,19 @@ pub(super) struct Peers {
 }
 
 impl Peers {
-    /// Whether some group has members on both hosts.
+    /// Whether some group of at most [`SHARING_MAX`] members has members on both hosts.
     pub fn share(&self, one: NodeIndex, other: NodeIndex) -> bool {
         self.of_host.get(one.index()).is_some_and(|peers| peers.contains_key(&other))
     }
 
     /// Returns the other hosts that have members of the same groups as `host`, in no particular
-    /// order.
+    /// order. Groups with more than [`SHARING_MAX`] members are ignored.
     pub fn of(&self, host: NodeIndex) -> impl Iterator<Item = NodeIndex> {
         self.of_host.get(host.index()).into_iter().flat_map(|peers| peers.keys().copied())
     }
 
-    /// The number of other hosts that have members of the same groups as `host`.
+    /// The number of other hosts that have members of the same groups as `host`. Groups with more
+    /// than [`SHARING_MAX`] members are ignored.
     #[inline]
     pub fn width(&self, host: NodeIndex) -> usize {
         self.of_host.get(host.index()).map_or(0, FxHashMap::len)

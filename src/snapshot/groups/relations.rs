@@ -48,8 +48,8 @@ impl Groups {
         self.has_masters(key) || questions.any(|(question, _)| question.name == REDIS_CLUSTER.name)
     }
 
-    /// Returns the role of a pod, if its database has answered `--ask` and Quorate can change the
-    /// role.
+    /// Returns the role that a pod's database has reported to `--ask`. Returns None unless the pod
+    /// is a primary or a replica that has caught up, and Quorate knows how to change its role.
     pub(crate) fn seat(&self, pod: &PodKey) -> Option<&Seat> {
         self.catalogue()?.roles().seat(pod)
     }
@@ -86,7 +86,7 @@ impl Groups {
     }
 
     /// Whether a group's requirement can be ignored, because it does not apply to this database or
-    /// because another requirement already implies it.
+    /// because another requirement already implies it. Also true if the group does not exist.
     pub(crate) fn is_idle(&self, key: &GroupKey) -> bool {
         let Some(group) = self.by_key.get(key) else { return true };
         let is_implied = || self.siblings(key).any(|(_, other)| other.implies(group));
@@ -130,8 +130,9 @@ impl Groups {
     /// data. They must also be a single pod, or belong to a Helm release in which other pods have
     /// claims.
     pub(super) fn is_without_data(&self, key: &GroupKey, group: &Group) -> bool {
-        // An engine recognizes each part of its database that has data. So an unrecognized pod with
-        // its image has none, unless an operator owns the pod: then the engine is not used.
+        // An engine recognizes every pod of its database that has data. So an unrecognized pod that
+        // runs the engine's image has no data. That does not hold if an operator owns the pod,
+        // because the engine is then not used.
         let is_other_part = |pod: &PodInfo| {
             pod.template.software.as_ref().is_some_and(|it| it.engine().is_some())
                 && !self.owners(pod).iter().any(|owner| owner.is_custom())
@@ -152,7 +153,7 @@ impl Groups {
     }
 
     /// Returns the coordinators, such as ZooKeeper, that are named in the custom resources that own
-    /// a group's pods.
+    /// a group's pods. The list is empty if the group is itself a coordinator.
     pub(crate) fn declared_backends(&self, key: &GroupKey) -> Vec<Backend> {
         let Some(pod) = self.by_key.get(key).and_then(|group| group.pods().next()) else {
             return Vec::new();

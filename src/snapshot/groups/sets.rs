@@ -1,4 +1,4 @@
-//! What groups need to know of StatefulSets.
+//! The fields of a StatefulSet from which the members of replica groups are derived.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::model::{Labels, Resources, Str};
 /// One StatefulSet.
 #[derive(Clone, Debug)]
 pub(super) struct Set {
-    /// The labels of its pods.
+    /// The labels in the StatefulSet's pod template.
     pub labels: Labels,
     pub replicas: u32,
     pub uid: Str,
@@ -19,15 +19,15 @@ pub(super) struct Set {
     pub scheduler_name: Str,
     /// Whether the StatefulSet is being deleted, so that it creates no more pods.
     pub terminating: bool,
-    /// The image of the main container of its pods, without its registry and version.
+    /// The image of the pod template's main container, without its registry and version.
     pub program: Str,
     pub software: Option<Arc<Software>>,
     pub ties: Box<[Tie]>,
     pub needs: NodeNeeds,
-    /// Whether a new template restarts all its pods, one at a time.
+    /// Whether a new template restarts all pods of the StatefulSet, one at a time.
     pub restarts_in_turn: bool,
     pub starts_in_order: bool,
-    /// The ordinal of its first pod.
+    /// The ordinal of the StatefulSet's first pod.
     pub first: u32,
     claims: Vec<ClaimName>,
     /// The claim templates that have a data source, by name.
@@ -147,7 +147,7 @@ impl Set {
             .any(|claim| matches!(claim, ClaimName::Template(own) if **own == *template))
     }
 
-    /// Whether its pod template names this claim, which all its pods then mount.
+    /// Whether the pod template names this claim, so that all pods of the StatefulSet mount it.
     pub(super) fn names_claim(&self, name: &str) -> bool {
         self.claims.iter().any(|claim| matches!(claim, ClaimName::Named(own) if **own == *name))
     }
@@ -159,7 +159,7 @@ impl Set {
         self.sources.iter().find(|(name, _)| **name == *template).map(|(_, source)| source)
     }
 
-    /// The names of the claims of one of its pods.
+    /// Returns the names of the claims that the StatefulSet gives to the pod with this name.
     pub(super) fn claims_of<'a>(&'a self, pod: &'a str) -> impl Iterator<Item = Str> + 'a {
         self.claims.iter().map(move |claim| match claim {
             ClaimName::Template(template) => format!("{template}-{pod}").into(),
@@ -221,7 +221,7 @@ impl<'a> Replica<'a> {
         &self.set.needs
     }
 
-    /// The names of its claims.
+    /// Returns the names of the claims that this pod mounts, or will mount.
     pub fn claims(&self) -> impl Iterator<Item = Str> {
         self.set.claims_of(&self.name)
     }

@@ -1,12 +1,12 @@
-//! The sizes of the placed members of all databases.
+//! Counts the placed members of all databases by the resources that they use.
 
 use std::collections::BTreeMap;
 
 use crate::api::requests::Usage;
 use crate::snapshot::{NodeIndex, NodeSet, PerNode, PodInfo};
 
-/// The resources that a member uses on its node, besides one pod slot. A missing CPU or memory
-/// request is replaced by the default that kube-scheduler uses for scoring.
+/// The resources that a member uses on its node, besides one pod slot. If the whole pod requests no
+/// CPU or no memory, the default that kube-scheduler uses for scoring is taken instead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct MemberSize {
     pub milli_cpu: i64,
@@ -15,7 +15,7 @@ pub(crate) struct MemberSize {
     pub volumes: usize,
 }
 
-/// For each size, how many members each node has.
+/// For each combination of resources, how many members on each node use exactly that much.
 #[derive(Debug, Default)]
 pub(super) struct Sizes(BTreeMap<MemberSize, PerNode<u32>>);
 

@@ -6,7 +6,7 @@ use crate::groups::{Counting, Membership, Rule, Tie};
 use crate::model::{Labels, PodKey, Str};
 
 /// The most replicas for which the groups of a StatefulSet are computed pod by pod. In a larger
-/// one, all pods get the groups of the template.
+/// StatefulSet, all pods are assumed to have the groups of the template.
 const DISTINCT_PODS_MAX: u32 = 256;
 
 impl Groups {
@@ -42,7 +42,8 @@ impl Groups {
         self.families.take_changed()
     }
 
-    /// Takes a StatefulSet out of its groups.
+    /// Removes a StatefulSet from `sets`, and subtracts its pods from the sizes of its groups.
+    /// Returns the StatefulSet, if it was known.
     pub(super) fn take_set(&mut self, name: &PodKey) -> Option<Set> {
         let set = self.sets.remove(name)?;
         for Wanted { key, voters, arbiters, .. } in &set.wanted {
@@ -89,8 +90,8 @@ impl Groups {
         self.sets.insert(key, set);
     }
 
-    /// Returns the groups of a StatefulSet's pods. If the pods can be in different groups, each
-    /// group comes with the positions of its pods.
+    /// Returns the groups of a StatefulSet's pods, each with the positions (from 0) of the pods
+    /// that belong to it. None in place of the positions means all pods.
     fn groups_of_set(
         &self,
         key: &PodKey,
