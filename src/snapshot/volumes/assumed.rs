@@ -120,9 +120,10 @@ impl Assumed {
         })
     }
 
-    /// Returns the bytes to subtract from a CSIStorageCapacity. They are for the volumes that were
-    /// decided at this resource version, and for the claims of pods being bound that have no volume
-    /// yet. Only pods that pass `counts` are included, and a shared claim is included once.
+    /// Returns the bytes to subtract from a CSIStorageCapacity that has this resource version. They
+    /// are for the volumes that were decided while it had this version, and for the claims of pods
+    /// being bound that have no volume yet. A pod is included only if `counts` returns true for its
+    /// uid, and a shared claim is included once.
     pub(super) fn taken(
         &self,
         capacity: &PodKey,
@@ -164,7 +165,8 @@ impl Assumed {
         self.ledger.contains_key(capacity)
     }
 
-    /// Drops the reservations for volumes that have existed for `time`. Returns whether any was
+    /// Drops the reservations for volumes that have existed for `time`. If a CSIStorageCapacity is
+    /// in `unmoved`, they are dropped as soon as the volumes exist. Returns whether any was
     /// dropped, and when to call again.
     pub(super) fn expire(
         &mut self,

@@ -21,7 +21,7 @@ pub struct VolumeId {
     pub in_tree: bool,
 }
 
-/// The volumes of all nodes.
+/// The CSI volumes on each node, as they are counted against attach limits.
 #[derive(Debug, Default)]
 pub(super) struct Attached {
     nodes: FxHashMap<Str, NodeAttached>,
@@ -80,7 +80,8 @@ impl VolumeId {
         Some(Self { driver: in_tree.plugin.driver().into(), handle, in_tree: true })
     }
 
-    /// Returns a made-up id for the volume that a provisioner will create for a claim.
+    /// Returns a made-up id for the volume that a provisioner will create for a claim. Returns None
+    /// if the volumes of that provisioner are not counted against an attach limit.
     pub(super) fn of_unbound(claim: &ClaimInfo, provisioner: &Str) -> Option<Self> {
         // The NUL character keeps this made-up handle different from every real one.
         let handle = format!("\0{}", claim.key).into();

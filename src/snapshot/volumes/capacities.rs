@@ -47,7 +47,7 @@ pub(in crate::snapshot) struct Reach {
     is_shared: Vec<bool>,
 }
 
-/// The storage of one class in a view.
+/// The free storage of one storage class, less the new volumes that the scheduler has decided on.
 pub(crate) struct FreeStorage<'a> {
     published: &'a [Published],
     reach: Arc<Reach>,
@@ -56,13 +56,14 @@ pub(crate) struct FreeStorage<'a> {
     taken: Vec<i64>,
 }
 
-/// One CSIStorageCapacity in a view.
+/// One CSIStorageCapacity, less the new volumes that the scheduler has decided on.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FreeCapacity<'a> {
     pub info: &'a Arc<CapacityInfo>,
-    /// The free bytes. None if the driver publishes only a maximum volume size.
+    /// The free bytes. None if the driver publishes no capacity.
     pub bytes: Option<i64>,
-    /// The size of the largest volume that still fits.
+    /// The size of the largest volume that still fits. None if the driver publishes neither a
+    /// capacity nor a maximum volume size.
     pub volume_max: Option<i64>,
 }
 

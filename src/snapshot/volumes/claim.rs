@@ -29,9 +29,9 @@ pub struct ClaimInfo {
     /// Whether the claim's phase is Lost, which means that its volume is gone.
     pub lost: bool,
     pub terminating: bool,
-    /// The node for which a volume is to be made.
+    /// The node in the [`SELECTED_NODE`] annotation, for which the volume is provisioned.
     pub selected_node: Option<Str>,
-    /// How much storage it asks for.
+    /// How much storage the claim requests.
     pub size: Option<Quantity>,
     pub access_modes: Vec<Str>,
     pub mode: Str,
@@ -75,8 +75,8 @@ impl ClaimInfo {
         !self.volume.is_empty() && self.bind_completed
     }
 
-    /// Whether the claim waits for a volume that is being filled with data, which can take hours.
-    /// Such a claim has a data source for a populator, or a selector from Velero's data mover. Both
+    /// Whether the claim is unbound and has a data source or a selector. Its volume is then assumed
+    /// to be filled with data by a populator or by Velero's data mover, which can take hours. Both
     /// tools read the selected node only once.
     pub(crate) fn awaits_data(&self) -> bool {
         !self.is_bound() && (self.source.is_some() || self.selector.is_some())

@@ -107,7 +107,8 @@ impl Volumes {
         names.filter_map(|name| self.volume(name)).filter(|volume| !volume.is_for(claim))
     }
 
-    /// Whether the claim names a volume, or an earlier claim of this name has left one.
+    /// Whether the claim names a volume, or a volume's `claimRef` has the name of the claim. The
+    /// latter is also so if an earlier claim of this name has left the volume.
     pub(crate) fn has_or_had_volume(&self, claim: &PodKey) -> bool {
         self.claim(claim).is_some_and(|claim| !claim.volume.is_empty())
             || self.claimed.get(claim).is_some_and(|volumes| !volumes.is_empty())
@@ -118,8 +119,9 @@ impl Volumes {
         self.volume(self.places.example(class)?)
     }
 
-    /// Returns the distinct node labels that the node affinities of volumes require, with their
-    /// allowed values.
+    /// Returns node labels that the node affinities of volumes require, with their allowed values.
+    /// Each volume adds at most one label, that of `NodeTerms::demanded_label`. There are no
+    /// duplicates.
     pub(crate) fn demanded_labels(&self) -> impl Iterator<Item = (&Str, &[Str])> {
         self.places.demanded_labels()
     }
@@ -140,7 +142,8 @@ impl Volumes {
         self.attached.headroom.take_changed()
     }
 
-    /// The average and the largest size of the claims of a class, in bytes.
+    /// Returns the average and the largest size of the claims of a class, in bytes. Both are 0 if
+    /// the class has no claims.
     pub(crate) fn mean_and_largest_claim(&self, class: &str) -> (f32, f32) {
         let Some(sizes) = self.claim_sizes.get(class) else { return (0.0, 0.0) };
         let bytes: f32 = sizes.iter().map(|(size, count)| *size as f32 * *count as f32).sum();
@@ -309,7 +312,8 @@ impl Volumes {
     }
 
     /// Stops subtracting volumes from their driver's reported capacity once they have existed for
-    /// `time`. Returns whether this has freed storage, and when to call again.
+    /// `time`, or sooner if that capacity is known not to change. Returns whether this has freed
+    /// storage, and when to call again.
     pub fn expire_promises(&mut self, now: Instant, time: Duration) -> (bool, Option<Instant>) {
         let claims = &self.claims;
         self.assumed.expire(now, time, |claim| has_volume(claims, claim))
@@ -400,7 +404,7 @@ struct Resolver<'a> {
 
 impl Resolver<'_> {
     /// Returns the CSI volume behind a claim. A volume that does not exist yet gets a made-up id,
-    /// with the driver that will create it.
+    /// with the driver that will create it. Returns None if no CSI driver is known for the claim.
     fn volume_id(&self, key: &PodKey) -> Option<VolumeId> {
         let claim = self.claims.get(key)?;
         if let Some(volume) = self.volumes.get(&claim.volume) {

@@ -10,7 +10,7 @@ use crate::model::{Labels, PodKey, Quantity, Selector, Str};
 /// The binding mode in which a claim waits for its first pod. The API server's default is
 /// `Immediate`.
 const LATE: &str = "WaitForFirstConsumer";
-/// The provisioner of classes whose volumes users create.
+/// The provisioner of storage classes whose volumes are created by hand, and not by a driver.
 const BY_HAND: &str = "kubernetes.io/no-provisioner";
 /// The CSINode annotation that lists the in-tree plugins which are migrated to CSI on that node.
 pub(super) const MIGRATED_PLUGINS: &str = "storage.alpha.kubernetes.io/migrated-plugins";
@@ -19,7 +19,8 @@ pub(super) const MIGRATED_PLUGINS: &str = "storage.alpha.kubernetes.io/migrated-
 pub struct ClassInfo {
     pub name: Str,
     pub provisioner: Str,
-    /// Whether claims wait for a pod that uses them and has a node.
+    /// Whether the binding mode is `WaitForFirstConsumer`: a claim gets its volume only when a node
+    /// is chosen for its pod.
     pub waits_for_consumer: bool,
     /// The `allowedTopologies` of the class. If empty, volumes can be created anywhere.
     pub topologies: Vec<TopologySelectorTerm>,
@@ -79,7 +80,7 @@ impl ClassInfo {
         !matches!(&*self.provisioner, "" | BY_HAND)
     }
 
-    /// Whether a volume can be made for a node with these labels.
+    /// Whether the class's `allowedTopologies` allow a volume for a node with these labels.
     pub fn serves(&self, labels: &Labels) -> bool {
         self.serves_assuming(labels, false)
     }
@@ -141,7 +142,8 @@ impl CapacityInfo {
         self.topology.as_ref().is_some_and(|topology| topology.matches(labels))
     }
 
-    /// Returns one label, with its value, that a node must have to reach this storage.
+    /// Returns one label, with its value, that a node must have to reach this storage. Returns None
+    /// if the topology requires no exact value.
     pub fn demanded_label(&self) -> Option<(&Str, &[Str])> {
         let (key, value) = self.topology.as_ref()?.equalities().next()?;
         Some((key, std::slice::from_ref(value)))

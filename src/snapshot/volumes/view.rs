@@ -42,7 +42,8 @@ impl<'a> VolumesView<'a> {
         self.new_claims.iter().find(|claim| claim.key == *key).or_else(|| self.volumes.claim(key))
     }
 
-    /// The node for which the volume of a claim is made, or is to be made.
+    /// Returns the node for which a claim's volume is provisioned: the node in a decision of the
+    /// scheduler, or else that in the claim's annotation.
     pub fn selected_node(&self, claim: &'a ClaimInfo) -> Option<&'a Str> {
         let decided = self.decided(&claim.key).find_map(|decision| match decision {
             ClaimDecision::Provision { node, .. } => Some(node),
@@ -66,7 +67,8 @@ impl<'a> VolumesView<'a> {
         found.filter(|(_, volume)| free(volume)).collect()
     }
 
-    /// Returns the unclaimed volumes of the claim's class that are large enough, smallest first.
+    /// Returns the unclaimed volumes of the claim's class that are large enough, smallest first. A
+    /// volume to which the scheduler has decided to bind a claim is left out.
     pub fn available(&self, claim: &ClaimInfo) -> impl Iterator<Item = &'a Arc<VolumeInfo>> {
         let least = (claim.size.clone().unwrap_or_default(), Str::default());
         let of_class = self.volumes.available.get(&claim.class).into_iter();
@@ -123,12 +125,13 @@ impl<'a> VolumesView<'a> {
         added.fold(taken, i64::saturating_add)
     }
 
-    /// The volumes of a node.
+    /// Returns the CSI volumes on a node, or None if it has none. The overlay is ignored.
     pub fn attached(&self, node: &str) -> Option<&'a NodeAttached> {
         self.volumes.attached.node(node)
     }
 
-    /// Returns the CSI volume behind a claim, as it is counted against attach limits.
+    /// Returns the CSI volume behind a claim, as it is counted against attach limits. Returns None
+    /// if no CSI driver is known for the claim. This view's hypothetical claims are ignored.
     pub fn volume_id(&self, claim: &PodKey) -> Option<VolumeId> {
         let Volumes { claims, volumes, classes, .. } = self.volumes;
         Resolver { claims, volumes, classes }.volume_id(claim)

@@ -24,7 +24,7 @@ pub struct VolumeInfo {
     pub labels: Labels,
     /// The name of the storage class. Empty if the volume has none.
     pub class: Str,
-    /// The claim that it is bound to, or set aside for.
+    /// The volume's `claimRef`: the claim to which it is bound, or for which it is reserved.
     pub claim: Option<ClaimRef>,
     pub bound_by_controller: bool,
     pub size: Quantity,
@@ -32,7 +32,7 @@ pub struct VolumeInfo {
     pub mode: Str,
     pub attributes_class: Str,
     pub terminating: bool,
-    /// Whether it stays when its claim is deleted.
+    /// Whether the volume stays when its claim is deleted.
     pub is_retained: bool,
     /// Whether the volume's phase is Available.
     pub available: bool,
@@ -41,7 +41,8 @@ pub struct VolumeInfo {
     pub source: VolumeSource,
     /// Whether this is a `hostPath` volume: a directory on whichever node its pod runs.
     pub is_host_path: bool,
-    /// The number of copies with which Longhorn has created it.
+    /// The number of copies with which Longhorn has created the volume. None for other drivers, or
+    /// if the volume does not state a number.
     pub longhorn_copies: Option<u32>,
 }
 
@@ -94,16 +95,16 @@ impl VolumeInfo {
     }
 
     /// Whether the volume has the claim's volume mode and attributes class, and is not being
-    /// deleted. Even a volume that is reserved for the claim must meet this, besides having the
-    /// class and size.
+    /// deleted. This is required even of a volume that is reserved for the claim. The storage class
+    /// and the size are not checked here.
     pub(crate) fn can_serve(&self, claim: &ClaimInfo) -> bool {
         self.mode == claim.mode
             && self.attributes_class == claim.attributes_class
             && !self.terminating
     }
 
-    /// Whether the volume is tied to one node. Besides the hostname label, this recognizes the node
-    /// labels of drivers.
+    /// Whether the volume's node affinity selects nodes by a label that names a host. That is the
+    /// hostname label or a similar label of a driver, such as `openebs.io/nodename`.
     pub(crate) fn is_local(&self) -> bool {
         let label = self.affinity.as_ref().and_then(|terms| terms.demanded_label());
         label.is_some_and(|(key, _)| is_label_of_host(key))
