@@ -43,8 +43,9 @@ impl AdmissionRules {
         self.enforced_since.get(namespace).copied()
     }
 
-    /// Whether a validating webhook or admission policy applies to a pod with these labels, and may
-    /// not have applied yet at the time `passed`. A policy applies only if it has a binding.
+    /// Whether a validating webhook or admission policy selects a pod with these labels, and may be
+    /// newer than `passed`, the time at which the pod passed admission. If `passed` is None, each
+    /// of them may be newer. A policy is ignored unless it has a binding.
     pub(crate) fn has_new_validator(
         &self,
         namespace: &Labels,
@@ -60,8 +61,9 @@ impl AdmissionRules {
         })
     }
 
-    /// Adds a rule, and replaces the old rule of the same name and kind. The kind of an empty rule
-    /// is unknown, so an empty rule replaces only the rule with the same uid.
+    /// Adds a ResourceQuota or LimitRange, and replaces the old one of the same name and kind. A
+    /// rule without any limits does not show its kind, so it replaces only the rule with the same
+    /// uid.
     pub(super) fn add(&mut self, new: AdmissionRule) {
         let ObjectMeta { namespace, name, uid, .. } = &new.metadata;
         let rules = self.by_namespace.entry(namespace.clone()).or_default();

@@ -9,7 +9,7 @@ use crate::model::{PodKey, Selector, Str};
 /// The counters of a budget, as the disruption controller keeps them.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Allowance {
-    /// How many pods there should be. 0 if the controller cannot count them.
+    /// How many pods the budget expects. 0 if the disruption controller cannot count them.
     pub expected: u32,
     pub healthy: u32,
     desired: u32,
@@ -61,9 +61,12 @@ impl Allowance {
         Self { expected, healthy, desired, granted, is_frozen, always_evicts_unhealthy }
     }
 
-    /// Whether the API server evicts a pod on a node without looking at any budget.
+    /// Whether the API server evicts this pod without looking at any budget. It does so if the pod
+    /// has ended, is terminating, or is still in the phase Pending. Call this only for a pod on a
+    /// node.
     pub(crate) fn is_exempt(pod: &PodInfo) -> bool {
-        // A pod that only an overlay has placed is assumed to run there.
+        // A pod that is on a node only in an overlay has no `node_name`. It is treated as running
+        // there, although its phase is Pending.
         pod.terminal || pod.terminating || (pod.starting && !pod.node_name.is_empty())
     }
 
@@ -120,8 +123,9 @@ impl Snapshot {
     }
 }
 
-/// The sum of the replicas of the pods' controllers. If the snapshot does not have the replicas of
-/// a controller, its pods are counted.
+/// Returns the sum of the replicas of the pods' controllers. Only StatefulSets have their replicas
+/// in the snapshot, so for any other controller its pods are counted. Returns 0 if a DaemonSet, a
+/// Job or a Node controls one of the pods.
 fn scale<'a>(pods: impl Iterator<Item = &'a PodInfo>, snapshot: &Snapshot) -> u32 {
     let mut by_owner: BTreeMap<(&Str, &Str), u32> = BTreeMap::new();
     for pod in pods {

@@ -31,8 +31,8 @@ pub enum Applied {
     Namespace,
     /// The spec of this PodGroup has changed.
     PodGroup(PodKey),
-    /// A Service or a controller of pods has changed, or a custom resource that declares a
-    /// database.
+    /// A Service, a controller of pods or a custom resource has changed. The custom resource can be
+    /// that of a database or of a node pool.
     Owner,
     /// The rules that assign pods to groups have changed. Call [`Snapshot::find_groups`] to apply
     /// them.
@@ -45,8 +45,8 @@ pub enum Applied {
     Capacity {
         /// The old and the new CSIStorageCapacity. None if the object is unchanged or deleted.
         replaced: Option<Replaced<CapacityInfo>>,
-        /// Whether Quorate was subtracting new volumes from the reported capacity. The driver's
-        /// latest report may include these volumes.
+        /// Whether Quorate was subtracting new volumes from this object's capacity before the
+        /// change. The change may have ended that, because the driver's new report includes them.
         settles_promises: bool,
     },
     Detached(AttachmentInfo),
@@ -235,8 +235,8 @@ impl Snapshot {
         is_new
     }
 
-    /// Forgets a deleted custom resource. Returns whether the snapshot had it as a node pool or as
-    /// the declaration of a database.
+    /// Forgets a deleted custom resource. Returns whether the snapshot had it, but always false for
+    /// an object about admission, which does not affect pending pods.
     pub fn remove_custom_resource(&mut self, key: &PodKey, uid: &Str) -> bool {
         self.admission.remove(key, uid);
         if self.node_pools.remove(&(key.name.clone(), uid.clone())) {

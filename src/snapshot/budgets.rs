@@ -44,7 +44,8 @@ impl Budgets {
         self.by_key.keys()
     }
 
-    /// Whether the eviction of each pod breaks a budget, if the pods before it are evicted too.
+    /// Returns for each pod whether its eviction breaks a budget, if the pods before it are evicted
+    /// too. It counts as kube-scheduler's preemption does before Kubernetes 1.38.
     pub fn are_broken_by(&self, pods: &[Arc<PodInfo>]) -> Vec<bool> {
         self.are_broken_in_release(pods, false)
     }
@@ -67,7 +68,8 @@ impl Budgets {
     }
 
     /// Returns the budget because of which the Eviction API would refuse to evict the pod in this
-    /// view. The API always refuses a pod that has several budgets; then the first one is returned.
+    /// view, or None if it would evict the pod. If budgets apply to the pod and several select it,
+    /// the API always refuses, and the first of them is returned.
     pub fn refusing(&self, view: &View<'_>, pod: &PodInfo) -> Option<PodKey> {
         let has_node = !pod.node_name.is_empty()
             || view.snapshot().node_of(&pod.uid).is_some()
@@ -134,8 +136,9 @@ impl Budget {
             && self.selector.as_ref().is_some_and(|selector| selector.matches(&pod.labels))
     }
 
-    /// Whether preemption counts the eviction of a pod against this budget. Before 1.38,
-    /// kube-scheduler ignores empty selectors and pods without labels, unlike the Eviction API.
+    /// Whether preemption counts the eviction of a pod against this budget. It does not if the
+    /// budget's status lists the pod as disrupted already. Before 1.38, kube-scheduler also ignores
+    /// empty selectors and pods without labels, unlike the Eviction API.
     fn covers(&self, pod: &PodInfo, is_1_38: bool) -> bool {
         let is_empty =
             pod.labels.is_empty() || self.selector.as_ref().is_some_and(Selector::is_everything);

@@ -49,8 +49,9 @@ impl Default for Columns {
 }
 
 impl Columns {
-    /// Returns the column of a resource, or None if no node has ever offered it. Requests for such
-    /// a resource are not summed, because no pod can get any of it anyway.
+    /// Returns the column of a resource. CPU, memory and ephemeral storage always have one. Returns
+    /// None for any other resource that no node has ever offered. Requests for such a resource are
+    /// not summed, because no pod can get any of it anyway.
     pub fn resource(&self, name: &str) -> Option<ResourceId> {
         match name {
             CPU => Some(ResourceId::CPU),
@@ -84,8 +85,8 @@ impl Columns {
         &self.non_zero_memory
     }
 
-    /// The CPU, memory, ephemeral storage and pod slots that are left, for estimates. They are kept
-    /// as floats because converting all nodes for each pod is slow.
+    /// Returns the CPU, memory, ephemeral storage and pod slots that are left on each node, for
+    /// estimates. They are stored as floats, because converting them for each pod would be slow.
     pub(crate) fn free(&self) -> &[Vec<f32>; 4] {
         &self.free
     }

@@ -6,8 +6,8 @@ use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, Quantity, Str};
 
 /// The resources whose limit can differ from their request.
 pub(crate) const SIZED: [&str; 3] = [CPU, MEMORY, EPHEMERAL_STORAGE];
-/// The most containers of a pod whose sizes are kept. So many take 16 KiB, which is the limit for
-/// each part of a pod in `api::size`.
+/// A pod with more containers than this gets no sizes at all. The sizes of so many containers fit
+/// into 16 KiB, which is the limit for each part of a pod in `api::size`.
 const CONTAINERS_MAX: usize = 128;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -30,7 +30,8 @@ pub(crate) enum ContainerRole {
     Overhead,
 }
 
-/// The request and the limit for one resource, in the units of [`amount`].
+/// The request and the limit for one resource, in the units of [`amount`]. If the spec has only a
+/// limit, the request equals that limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Bounds {
     pub request: Option<i64>,

@@ -61,7 +61,8 @@ impl Settings {
             self.facts
                 .push(Fact::read("a failover needs a replica with each confirmed write", path));
         }
-        // This replaces the assumption that replication is asynchronous.
+        // A fact about synchronous replication, if one was found, replaces the assumption that
+        // replication is asynchronous.
         self.copies = self.facts.first().cloned();
     }
 
@@ -88,7 +89,7 @@ impl Settings {
     }
 
     /// Sets the rule for the OSDs of a Ceph cluster from the pool that tolerates the fewest
-    /// failures.
+    /// failures. If the pools give no single rule, it sets `doubt` instead.
     fn add_pools(&mut self, readings: &[Reading<'_>]) {
         self.is_of_pools = true;
         let pools: Vec<Pool> = readings.iter().flat_map(|reading| reading.ceph_pools()).collect();
@@ -200,7 +201,8 @@ impl Declarations {
     }
 
     /// Reads the settings for a group's rule from the custom resources that are named like its
-    /// database. Returns None if they say nothing about the rule.
+    /// database. For Ceph's OSDs, it reads the pools in the group's namespace. Returns None if the
+    /// resources say nothing about the rule.
     pub(super) fn settings(&self, key: &GroupKey, definition: &Definition) -> Option<Settings> {
         let object = |kind: &ResourceKind| {
             let namesakes = self.named(&PodKey::new(key.namespace.clone(), key.cluster.clone()));
@@ -248,9 +250,10 @@ impl Declarations {
         namesakes.iter().find_map(|object| Reading::of(&object.spec, &key.preset))
     }
 
-    /// Returns the total number of voters that the custom resources with these names ask for.
-    /// `values` gives the members' values for a label, which a field path can refer to. Returns
-    /// None if one of the resources or its size is missing, or if the sum is 0.
+    /// Returns the total number of voters that the custom resources with these names ask for, plus
+    /// `field.plus`, but at most `MEMBERS_MAX`. `values` gives the members' values for a label,
+    /// which a field path can refer to. Returns None if one of the resources or its size is
+    /// missing, or if the resources ask for 0.
     pub(super) fn size(
         &self,
         namespace: &Str,

@@ -32,8 +32,9 @@ impl Snapshot {
         column.clone()
     }
 
-    /// Returns the CSI driver that the volume of a claim needs, if the node lacks that driver. No
-    /// filter checks the driver for a volume that exists already.
+    /// Returns the CSI driver of a claim's volume, if the node is among `nodes_without_driver` for
+    /// that driver. Callers need this because no filter checks the driver for a volume that exists
+    /// already.
     pub(crate) fn missing_driver(&self, claim: &ClaimInfo, node: NodeIndex) -> Option<&Str> {
         let VolumeSource::Csi { driver, .. } = &self.volumes.volume(&claim.volume)?.source else {
             return None;

@@ -47,7 +47,8 @@ impl Extenders {
         }
     }
 
-    /// The positions of the extenders to call for a pod, in the order of the calls.
+    /// Returns the indexes in `configured` of the extenders to call for a pod, in the order of the
+    /// calls. Ignorable extenders come last.
     pub(crate) fn needed_by(&self, pod: &PodInfo) -> Vec<usize> {
         let is_needed = |index: &usize| {
             let extender = &self.configured[*index];

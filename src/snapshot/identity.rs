@@ -32,7 +32,8 @@ impl Identity {
     }
 
     /// Returns commands for a script that fail if the object has since changed or been recreated.
-    /// `wait` is the `kubectl wait` command for the object.
+    /// If the uid is not known, they at most check the object's namespace. `wait` is the
+    /// `kubectl wait` command for the object, and `group` is its API group.
     pub(crate) fn guards(&self, wait: &Command, group: &str, namespace: &str) -> Vec<Command> {
         let expect = |path, value: &dyn Display| wait.clone().expect(path, value);
         if self.uid.is_empty() {
@@ -50,7 +51,7 @@ impl Identity {
 
 impl PodInfo {
     /// Returns commands for a script that fail if the pod has since been replaced, or was pending
-    /// and has started.
+    /// and has started. The list is empty for a pod that does not exist in the cluster.
     pub(crate) fn guards(&self) -> Vec<Command> {
         let Some(uid) = self.stored_uid() else { return Vec::new() };
         let expect = |path, value| Command::about_pod(&self.key).expect(path, value);

@@ -130,7 +130,8 @@ impl InTree {
     }
 }
 
-/// Returns the handle of an EBS volume. `aws://zone/vol-1` and `vol-1` both give `vol-1`.
+/// Returns the handle of an EBS volume. `aws://zone/vol-1` and `vol-1` both give `vol-1`. Returns
+/// None for a malformed `aws://` address.
 fn aws_handle(id: &Str) -> Option<Str> {
     let Some(rest) = id.strip_prefix("aws://") else {
         return Some(id.clone());
@@ -149,8 +150,8 @@ fn zonal_handle(zone: &str, disk: &str) -> Str {
     format!("projects/{UNSPECIFIED}/zones/{zone}/disks/{disk}").into()
 }
 
-/// Returns the handle of a GCE disk. It names the disk's zone or, if the disk is in several zones,
-/// their region.
+/// Returns the handle of a GCE disk. It names the zone in the disk's labels or, if they list
+/// several zones, their region. Returns None if these zones are not in one region.
 fn gce_handle(labels: &Labels, disk: &str) -> Option<Str> {
     let label = labels.get(BETA_ZONE).filter(|zones| !zones.is_empty());
     let label = label.or_else(|| labels.get(ZONE)).map_or("", |zones| zones);
@@ -173,8 +174,9 @@ fn region(zone: &str) -> Option<&str> {
     (region.split('-').count() == 2).then_some(region)
 }
 
-/// Translates the node affinity of a volume, so that it names zones with the driver's label `key`.
-/// If the affinity names no zones, the zones in the volume's labels are added to every term.
+/// Translates `own`, the node affinity of a volume, so that it names zones with the driver's label
+/// `key`. If the affinity names no zones, the zones in the volume's labels are added to every term.
+/// Returns None if the volume has neither an affinity nor zones.
 fn translated(own: Option<NodeSelector>, labels: &Labels, key: &str) -> Option<NodeSelector> {
     let names = |label: &str| own.as_ref().is_some_and(|terms| mentions(terms, label));
     let is_beta = !names(ZONE)

@@ -69,8 +69,8 @@ impl<'a> View<'a> {
         }]
     }
 
-    /// Returns the group that a pod joins. It includes members that have no pod on a node, if their
-    /// claims already fix their location.
+    /// Returns the group that a pod joins. Unless the group is very large, members that have no pod
+    /// on a node are added to it, if their claims already fix their location.
     pub fn group_to_join(&self, pod: &PodInfo, membership: &Membership) -> Cow<'a, Group> {
         let mut group = self.group(&membership.key);
         if group.members.len().max(group.wanted as usize) > MEMBERS_MAX {
@@ -104,7 +104,8 @@ impl<'a> View<'a> {
         group
     }
 
-    /// Returns the future nodes of the members that have a claim, but no pod on a node.
+    /// Returns a node for each other member that has no pod on a node, but whose claim fixes its
+    /// location. For a zonal volume, this can be any node of the zone.
     fn places(&self, pod: &PodInfo, membership: &Membership, group: &Group) -> Places {
         let groups = self.snapshot().groups();
         let members = group.members.values();
@@ -137,8 +138,9 @@ impl<'a> View<'a> {
         places
     }
 
-    /// Returns a node where the claim's volume is, or will be created. Returns None if that is not
-    /// decided yet, or if the volume can be used in all zones.
+    /// Returns the node that was selected for the claim, or else any node that reaches its volume.
+    /// Returns None if the claim does not fix a location, for example because it has neither a
+    /// selected node nor a volume, or because its volume has no node affinity.
     fn place_of(&self, claim: &ClaimInfo) -> Option<NodeIndex> {
         let nodes = self.nodes();
         let selected = self.volumes().selected_node(claim).and_then(|name| nodes.find(name));
@@ -149,7 +151,7 @@ impl<'a> View<'a> {
         let volume = self.volumes().shown().volume(&claim.volume)?;
         volume.affinity.as_ref()?;
         let reaching = self.nodes_reaching(volume);
-        // A regional volume says nothing about the zone of its member.
+        // If the nodes of all zones reach the volume, it says nothing about the zone of its member.
         let is_everywhere =
             || nodes.present().is_subset(&reaching) && self.topology(&ZONE.into()).len() > 1;
         let any = || reaching.iter().next().filter(|_| !is_everywhere());

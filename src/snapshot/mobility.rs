@@ -19,11 +19,13 @@ const RESTART: &str = "strimzi.io/manual-rolling-update";
 pub(crate) struct Mobility {
     /// An annotation asks not to evict the pod.
     pub is_protected: bool,
-    /// Whether the pod keeps Cluster Autoscaler from removing its node. The next field says this
-    /// for Karpenter.
+    /// Whether the pod keeps Cluster Autoscaler from removing its node: its `safe-to-evict`
+    /// annotation is `false`, or it has neither that annotation nor a controller. The next field
+    /// says the same for Karpenter, from its `do-not-disrupt` annotation.
     pub blocks_cluster_autoscaler: bool,
     pub blocks_karpenter: bool,
-    /// The pod has data in a `hostPath` or in a temporary volume.
+    /// Whether the pod has data in a `hostPath` or in a temporary volume. False for a stateless
+    /// replica that is annotated as `safe-to-evict`.
     pub has_local_data: bool,
     /// The pod has a `hostPath` volume, which Quorate never treats as scratch space.
     pub has_host_path: bool,
@@ -68,9 +70,9 @@ pub(crate) fn replicates(kind: &str) -> bool {
     matches!(kind, "ReplicaSet" | "ReplicationController")
 }
 
-/// Whether a volume holds data that stays on the node. Nearly all databases have an `emptyDir` for
-/// sockets or scratch files next to their claim. So in a pod with a claim, a temporary volume holds
-/// data only if its name says so.
+/// Whether a volume holds data that stays on the node. A `hostPath` always does. Nearly all
+/// databases have an `emptyDir` for sockets or scratch files next to their claim. So in a pod with
+/// a claim, a temporary volume holds data only if its name has `data`, and not `scratch`.
 fn is_data(volume: &Volume, has_claim: bool) -> bool {
     let is_named_so = volume.name.contains("data") && !volume.name.contains("scratch");
     let is_temporary = volume.empty_dir.is_some() || volume.ephemeral.is_some();

@@ -105,7 +105,7 @@ use crate::model::{Labels, PodKey, Str};
 /// readers need only a shared reference.
 #[derive(Debug, Default)]
 pub struct Snapshot {
-    /// The present, for comparisons with the times that objects state.
+    /// The current time, or that of the dump. Timestamps in objects are compared with it.
     pub(crate) time: jiff::Timestamp,
     nodes: NodeTable,
     node_times: FxHashMap<Str, node_times::NodeTimes>,
@@ -131,8 +131,8 @@ pub struct Snapshot {
     pub(crate) admission: admission_rules::AdmissionRules,
     /// The kinds that the API server has refused to list, such as `statefulsets.apps`.
     pub(crate) forbidden: Vec<Str>,
-    /// The uids of the pods and custom resources that come from manifests. If any do, only the
-    /// groups of these pods are shown.
+    /// The uids of the pods and custom resources that come from manifests. If there are any,
+    /// reports show only the groups of these pods.
     pub(crate) rendered: BTreeSet<Str>,
     /// The PriorityClasses in a dump. No watch shows them.
     pub(crate) priority_classes: Vec<api::PriorityClass>,
@@ -140,7 +140,7 @@ pub struct Snapshot {
     default_classes: Vec<api::StorageClass>,
     /// What is not known about the cluster because the input files of a command do not show it.
     pub(crate) gaps: api::decode::InputGaps,
-    /// If set, only these databases are shown. The names have their namespaces.
+    /// If set, reports show only these databases. Each name has the form `NAMESPACE/NAME`.
     pub(crate) selected: Option<BTreeSet<String>>,
     topology: RefCell<TopologyCache>,
     /// Cached results of `topology_path`, by the list of label keys.
@@ -280,15 +280,15 @@ impl Snapshot {
         &self.budgets
     }
 
-    /// Sets the presets that, together with the cluster's policies, assign pods to databases. With
-    /// None, no databases are recognized.
+    /// Sets the presets that, together with the cluster's policies, assign pods to databases, and
+    /// recomputes the groups. With None, no groups are computed, but any existing ones are kept.
     pub fn set_presets(&mut self, presets: Option<Catalogue>) {
         self.policies.set_presets(presets);
         self.find_groups();
     }
 
-    /// Recomputes all groups if policies or presets have changed, and returns whether it did. This
-    /// reads all pods, so call it once after a batch of changes.
+    /// Recomputes all groups if policies or presets have changed, and returns whether it did. It
+    /// does nothing without presets. This reads all pods, so call it once after a batch of changes.
     pub fn find_groups(&mut self) -> bool {
         let catalogue = self.policies.take_catalogue();
         let has_changed = catalogue.is_some();
@@ -312,7 +312,8 @@ impl Snapshot {
         }
     }
 
-    /// Adds or updates a StatefulSet. Returns whether more than its status has changed.
+    /// Adds or updates a StatefulSet. Returns whether its selector or the pods that it asks for
+    /// have changed.
     pub fn set_stateful_set(&mut self, set: &api::StatefulSet) -> bool {
         self.set_controller(&set.metadata);
         let key = api::Object::key(set);
@@ -352,8 +353,9 @@ impl Snapshot {
         self.rollouts.get(&PodKey::new(pod.key.namespace.clone(), set.name.clone()))
     }
 
-    /// Whether the pod's replacement may have another spec, as during a rolling update. This is
-    /// false for a pod without a revision label, which gives nothing to compare.
+    /// Whether the pod's replacement may have another spec, as during a rolling update, or if the
+    /// next revision is not known. This is false for a pod without a revision label, which gives
+    /// nothing to compare.
     pub(crate) fn may_change_template(&self, pod: &PodInfo) -> bool {
         let next = self.rollout_of(pod).map(|rollout| rollout.revision_of(&pod.key.name));
         pod.labels.get(REVISION).is_some_and(|revision| Some(revision) != next)
@@ -440,8 +442,8 @@ impl Snapshot {
         self.paths.get_mut().clear();
     }
 
-    /// Each node's domain for the last key, prefixed with its domains for the other keys. So rack
-    /// `r1` in zone `a` is `a/r1`, and differs from rack `r1` in zone `b`.
+    /// Returns each node's value for the last label in `keys`, prefixed with its values for the
+    /// other labels. So rack `r1` in zone `a` is `a/r1`, and differs from rack `r1` in zone `b`.
     fn topology_path(&self, keys: &[Str]) -> Arc<TopologyColumn> {
         let mut paths = self.paths.borrow_mut();
         if let Some(column) = paths.get(keys) {
@@ -512,8 +514,9 @@ impl Snapshot {
 }
 
 /// Identifies the controller of a pod by the pod's namespace and the controller's uid. The uid is
-/// empty if there is no controller. The namespace is included because owners are in the namespace
-/// of their pods: a pod elsewhere that names the same uid has a forged reference.
+/// made up for an orphan of a StatefulSet, and empty for any other pod without a controller. The
+/// namespace is included because owners are in the namespace of their pods: a pod elsewhere that
+/// names the same uid has a forged reference.
 type Manager = (Str, Str);
 
 fn manager(pod: &PodInfo) -> Manager {

@@ -51,7 +51,7 @@ impl NodeInfo {
         self.unready || self.taints.iter().any(|taint| NOT_READY.contains(&&*taint.key))
     }
 
-    /// Whether Karpenter has created the node, and so can add another.
+    /// Whether Karpenter has created the node, which suggests that Karpenter can add similar nodes.
     pub(crate) fn is_of_karpenter(&self) -> bool {
         self.labels.contains_key("karpenter.sh/nodepool")
     }

@@ -67,13 +67,15 @@ impl NodePools {
     }
 
     /// Returns whether Cluster Autoscaler may add or remove nodes, according to its status object.
-    /// Returns None if a MachineDeployment among `pools` says this itself, which is more exact.
+    /// Returns None if there is no such object, or if a MachineDeployment among `pools` has this
+    /// information itself, which is more exact.
     pub(crate) fn status_beside(&self, pools: &[(&Str, &NodePool)]) -> Option<Scaling> {
         let is_told = pools.iter().any(|(_, pool)| !pool.is_of_karpenter && pool.scaling.is_some());
         self.status.as_ref().filter(|_| !is_told).map(|(_, scaling)| *scaling)
     }
 
-    /// Whether any object shows that Cluster Autoscaler runs in the cluster.
+    /// Whether any object shows that an autoscaler runs in the cluster: Cluster Autoscaler or
+    /// Karpenter.
     pub(crate) fn has_autoscaler(&self) -> bool {
         self.scalings().next().is_some()
     }

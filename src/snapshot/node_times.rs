@@ -13,7 +13,8 @@ use crate::model::{Str, later};
 /// Autoscaler.
 pub(crate) const NODE_START_MAX: Duration = Duration::from_secs(15 * 60);
 
-/// A kubelet reports within this time after its Node is created, even with a clock that is off.
+/// A kubelet is assumed to send its first report within this time after its Node is created, even
+/// if its clock is off. A node that becomes unready later than that has failed.
 const REPORTS_WITHIN: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Debug, PartialEq)]
@@ -44,12 +45,14 @@ impl Snapshot {
         self.node_times.get(node).unwrap_or(&UNKNOWN)
     }
 
-    /// Whether a node is so new that its agents may still be starting.
+    /// Whether a node is younger than [`NODE_START_MAX`], so that its agents may still be starting.
     pub(crate) fn is_new_node(&self, node: &str) -> bool {
         self.times_of(node).created.is_some_and(|time| self.time < later(time, NODE_START_MAX))
     }
 
-    /// Whether a node is new and has not failed. If such a node is not ready, it is still starting.
+    /// Whether a node is new and shows no sign of a failure: it is not unreachable, and is either
+    /// ready or has been unready since its creation. If such a node is not ready, it is still
+    /// starting.
     pub(crate) fn is_booting(&self, node: &NodeInfo) -> bool {
         let NodeTimes { created, unready, .. } = self.times_of(&node.name);
         self.is_new_node(&node.name)

@@ -28,7 +28,7 @@ impl Snapshot {
         self.note_orphan(&pod);
     }
 
-    /// Takes a pod off its node.
+    /// Takes a pod off its node, and returns the pod. Returns None if it was on no node.
     pub fn remove_pod(&mut self, uid: &str) -> Option<Arc<PodInfo>> {
         let (place, PlacedPod { pod, node }) = self.pods.remove(uid)?;
         self.nodes.pods[node.index()].remove(&place);
@@ -43,8 +43,8 @@ impl Snapshot {
         Some(pod)
     }
 
-    /// Replaces a pod without touching the sums and indexes. This is enough for most updates, which
-    /// change only the status.
+    /// Replaces a pod, and recomputes only its groups, but not the sums and indexes. This is enough
+    /// for most updates, which change only the status.
     fn update_in_place(&mut self, pod: Arc<PodInfo>, node: NodeIndex) {
         if let Some(old) = self.pods.replace(pod.clone()) {
             self.leave_groups(&old, node);

@@ -18,7 +18,7 @@ pub struct PodGroups {
     members: BTreeMap<PodKey, PodGroupMembers>,
 }
 
-/// The pods of a group.
+/// The pods of one PodGroup.
 #[derive(Debug, Default)]
 struct PodGroupMembers {
     /// The pods without a node, by uid.
@@ -27,14 +27,14 @@ struct PodGroupMembers {
     placed: usize,
 }
 
-/// A group whose pods can only be placed together.
+/// A PodGroup whose pods get nodes only if at least `min_count` of them then have one.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Gang {
     /// How many pods must have a node.
     pub min_count: usize,
     /// How many pods have a node already.
     pub placed: usize,
-    /// The priority of the group, if it has one.
+    /// The priority of the PodGroup, if it has one.
     pub priority: Option<i32>,
     /// The pods without a node, by uid.
     pub waiting: Vec<Arc<PodInfo>>,
@@ -68,20 +68,21 @@ impl PodGroups {
         self.specs.keys()
     }
 
-    /// The pods of a group that have no node.
+    /// Returns the pods of a PodGroup that have no node.
     pub fn waiting(&self, key: &PodKey) -> Vec<Arc<PodInfo>> {
         let members = self.members.get(key);
         members.map(|members| members.waiting.values().cloned().collect()).unwrap_or_default()
     }
 
-    /// Whether a PodGroup has exactly its minimum number of pods. With one pod fewer, none of them
-    /// could be scheduled.
+    /// Whether a PodGroup has exactly its minimum number of pods, placed or pending. False if it
+    /// has no gang policy.
     pub fn is_just_complete(&self, key: &PodKey) -> bool {
         let min_count = self.specs.get(key).and_then(min_count);
         min_count.is_some_and(|min_count| self.pods_of(key) == min_count)
     }
 
     /// Returns why a pod must wait for its PodGroup: the group is unknown, or has too few pods.
+    /// Returns None if the pod need not wait.
     pub fn gate(&self, pod: &PodInfo) -> Option<String> {
         let key = pod.pod_group()?;
         let name = &key.name;

@@ -31,15 +31,16 @@ pub struct PodInfo {
     /// The pod's `status.nominatedNodeName`. Empty if it has none.
     pub nominated_node: Str,
     pub terminating: bool,
-    /// It is terminating because a scheduler has preempted it.
+    /// Whether the pod is terminating because a scheduler has preempted it.
     pub preempted: bool,
-    /// Its kubelet reports that it is not ready.
+    /// Whether the kubelet reports that the pod is not ready.
     pub unready: bool,
-    /// Its kubelet reports that it is ready. Without a report, a pod is neither ready nor unready.
+    /// Whether the kubelet reports that the pod is ready. Without a report, a pod is neither ready
+    /// nor unready.
     pub ready: bool,
-    /// Its phase is Pending: not all its containers have started.
+    /// Whether the pod's phase is Pending: it has no node, or not all its containers have started.
     pub starting: bool,
-    /// Its kubelet reports that its main container runs, whether it is ready or not.
+    /// Whether the kubelet reports that the pod's main container runs, ready or not.
     pub running: bool,
     pub start_failure: Option<StartFailure>,
     /// When the pod started, in Unix seconds. It is `u32::MAX` if the pod has not started, so that
@@ -60,7 +61,8 @@ pub struct PodInfo {
     pub annotation_bytes: u32,
 }
 
-/// What the pods of one owner have in common.
+/// The properties of a pod that are usually the same for all pods of one owner, so that these pods
+/// can share them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Template {
     pub priority: i32,
@@ -68,7 +70,7 @@ pub struct Template {
     pub scheduler_name: Str,
     pub owner: Option<api::OwnerReference>,
     pub(crate) orphan: Option<Box<Orphan>>,
-    /// The name of its PodGroup.
+    /// The name of the pod's PodGroup.
     pub pod_group: Option<Str>,
     /// The image of the main container, without its registry and version.
     pub program: Str,
@@ -80,9 +82,9 @@ pub struct Template {
     /// The record of the pod's wait for a safer failure domain. The few pods that have one cannot
     /// share their `Template` with other pods.
     pub(crate) wait: Option<Arc<WaitRecord>>,
-    /// Whether the pod ends when its work is done.
+    /// Whether the pod ends when its work is done: its `restartPolicy` is `Never` or `OnFailure`.
     pub runs_once: bool,
-    /// What the pod asks for.
+    /// The total resource requests in the pod's spec.
     pub requests: Resources,
     /// The requests that NodeResourcesFit uses to score nodes for a pending pod. None for a bound
     /// pod, because no code needs them.
@@ -104,7 +106,8 @@ pub struct HostPort {
     pub port: i32,
 }
 
-/// The condition of a pod that is about to be evicted, and its reason if a scheduler evicts it.
+/// The type of the condition that a pod gets when it is about to be evicted. The next constant is
+/// the reason of that condition if a scheduler preempts the pod.
 pub const DISRUPTION_TARGET: &str = "DisruptionTarget";
 pub const PREEMPTION_BY_SCHEDULER: &str = "PreemptionByScheduler";
 
@@ -190,7 +193,7 @@ impl PodInfo {
         self.volumes = kept.cloned().collect();
     }
 
-    /// The PodGroup that it belongs to.
+    /// Returns the key of the PodGroup that the pod names, if it names one.
     pub fn pod_group(&self) -> Option<PodKey> {
         let name = self.template.pod_group.as_ref()?;
         Some(PodKey::new(self.key.namespace.clone(), name.clone()))
@@ -201,7 +204,8 @@ impl PodInfo {
         self.template.owner.as_ref().is_some_and(|owner| &*owner.kind == kind)
     }
 
-    /// The name of its Deployment, which is that of its ReplicaSet without the hash.
+    /// Returns the name of the pod's Deployment, which is that of its ReplicaSet without the hash.
+    /// Returns None if the pod belongs to no Deployment.
     pub(crate) fn deployment(&self) -> Option<&str> {
         let set = self.template.owner.as_ref().filter(|_| self.is_of("ReplicaSet"))?;
         let hash = self.labels.get("pod-template-hash")?;
@@ -267,8 +271,8 @@ fn seconds(time: jiff::Timestamp) -> u32 {
     u32::try_from(time.as_second()).unwrap_or(0)
 }
 
-/// Whether the pod's Ready condition is not True. If the pod lacks that condition, ContainersReady
-/// or else Initialized is used.
+/// Whether the pod's Ready condition is False or Unknown. If the pod lacks that condition,
+/// ContainersReady or else Initialized is used. A pod with none of the three is not unready.
 fn is_unready(pod: &api::Pod) -> bool {
     ["Ready", "ContainersReady", "Initialized"]
         .into_iter()

@@ -37,7 +37,7 @@ pub enum Exclusive {
 }
 
 impl PodVolume {
-    /// The volumes of a pod on which placement depends, in their order.
+    /// Returns the volumes of a pod on which placement depends, in the order of its spec.
     pub fn of_pod(pod: &api::Pod) -> Arc<[Self]> {
         let volumes: Vec<Self> = pod.spec.volumes.iter().filter_map(|v| Self::of(pod, v)).collect();
         if volumes.is_empty() { Arc::default() } else { volumes.into() }

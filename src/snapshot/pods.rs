@@ -38,7 +38,8 @@ pub(super) enum PodSlots {
     Many(Box<FxHashSet<PodSlot>>),
 }
 
-/// How many slots are stored inline. So many take no more memory than the variant with a boxed set.
+/// The most slots that `PodSlots` stores inline. So many take no more memory than its variant with
+/// a boxed set.
 const FEW: usize = 3;
 
 impl Pods {
@@ -65,14 +66,15 @@ impl Pods {
         self.by_label.get(&hash(key, value))
     }
 
-    /// The pods whose parent has this uid.
+    /// Returns the pods whose controller has this uid. For orphans of a StatefulSet, pass the uid
+    /// from `uid_for_orphans`.
     pub(super) fn owned_by<'a>(&'a self, uid: &'a Str) -> impl Iterator<Item = &'a PlacedPod> {
         let places = self.by_label.get(&hash(&OWNER, uid)).into_iter().flat_map(PodSlots::iter);
         let placed = places.filter_map(|place| self.at(place));
         placed.filter(move |placed| owner_of(&placed.pod) == Some(uid))
     }
 
-    /// The pods of a namespace.
+    /// Returns the placed pods of a namespace, or None if it has none.
     pub(super) fn inhabitants(&self, namespace: &Str) -> Option<&PodSlots> {
         self.by_namespace.get(namespace)
     }

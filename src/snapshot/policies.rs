@@ -19,7 +19,7 @@ pub struct Policies {
 }
 
 impl Policies {
-    /// Sets the presets that apply without policies. None turns replica groups off.
+    /// Sets the presets on top of which the policies apply. With None, no catalogue is built.
     pub(super) fn set_presets(&mut self, presets: Option<Catalogue>) {
         self.presets = presets;
         self.changed = true;
@@ -52,7 +52,8 @@ impl Policies {
         self.cluster.values()
     }
 
-    /// The policy whose defaults apply to all databases.
+    /// Returns the policy whose defaults apply to all databases: the oldest valid
+    /// ClusterPlacementPolicy without a selector.
     pub(crate) fn defaults(&self) -> Option<&ClusterPlacementPolicy> {
         self.cluster()
             .filter(|policy| !policy.spec.has_selector() && self.refusal(&policy.key()).is_none())
@@ -68,7 +69,7 @@ impl Policies {
         }
     }
 
-    /// The spec of a policy; the namespace of a ClusterPlacementPolicy is empty.
+    /// Returns the spec of a policy. For a ClusterPlacementPolicy, `key` has an empty namespace.
     pub fn spec(&self, key: &PodKey) -> Option<&PlacementPolicySpec> {
         match key.namespace.is_empty() {
             true => self.cluster.get(key).map(|policy| &policy.spec),
@@ -76,12 +77,13 @@ impl Policies {
         }
     }
 
-    /// Why a policy is not in force; the namespace of a ClusterPlacementPolicy is empty.
+    /// Returns why a policy is ignored, or None if no error is known. For a ClusterPlacementPolicy,
+    /// `key` has an empty namespace.
     pub fn refusal(&self, key: &PodKey) -> Option<&PolicyError> {
         self.refused.get(key)
     }
 
-    /// The policies that are not in force.
+    /// Returns the policies that are ignored because of an error, each with that error.
     pub fn refusals(&self) -> impl Iterator<Item = (&PodKey, &PolicyError)> {
         self.refused.iter()
     }

@@ -13,15 +13,16 @@ use crate::model::{PodKey, Str, later};
 /// node.
 #[derive(Default)]
 pub(crate) struct Returning {
-    /// The names of their pods.
+    /// The names of the pods of the returning members.
     pub names: BTreeSet<Str>,
     /// An overlay that puts each such member without a node on a node that reaches its volumes.
     pub overlay: Overlay,
 }
 
 impl Returning {
-    /// Returns until when a pending pod is expected to return. It gets as long as a new node takes
-    /// to start, and is considered stuck after that.
+    /// Returns the time by which a pending pod is expected to get a node. From its creation, it
+    /// gets as long as a new node takes to start, and is considered stuck after that. Returns None
+    /// if its creation time is not known.
     pub(crate) fn until(pod: &PodInfo) -> Option<Timestamp> {
         pod.creation_time().map(|time| later(time, NODE_START_MAX))
     }
@@ -71,9 +72,12 @@ impl View<'_> {
         returning
     }
 
-    /// Returns a ready or starting node that reaches the volumes of these claims. Returns None if a
-    /// volume is missing, or if the member's `node` is down. If `node` is unknown, any node that
-    /// reaches the volumes and went down recently is assumed to be the member's.
+    /// Returns a ready or starting node to which a member with these claims can return: its own
+    /// `node`, or if that is unknown, any node that reaches its volumes.
+    ///
+    /// Returns None if the member has no claims, a volume is missing, or its node is down. Without
+    /// `node`, it also returns None if any node that reaches the volumes went down recently,
+    /// because that may be the member's.
     fn place_of_return(
         &self,
         namespace: &Str,

@@ -5,7 +5,7 @@ use super::{NodeSet, View};
 use crate::model::{NodeTerms, Operator, Requirement, Str, is_label_of_host};
 
 impl View<'_> {
-    /// The nodes whose label has one of these values.
+    /// Returns the nodes on which the label `key` has one of these values.
     pub(crate) fn nodes_labelled(&self, key: &Str, values: &[Str]) -> NodeSet {
         let column = self.topology(key);
         let mut nodes = NodeSet::default();
@@ -26,8 +26,10 @@ impl View<'_> {
         })
     }
 
-    /// Returns the most selective label that these terms require, with its allowed values. That is
-    /// a label that names a host, or else the label with the most distinct values among the nodes.
+    /// Returns the most selective label that a node affinity requires, with its allowed values.
+    /// That is the label with the fewest allowed values if it names a host, and otherwise the label
+    /// with the most distinct values among the nodes. Returns None unless the affinity has exactly
+    /// one term, and that term has an `In` requirement.
     pub(crate) fn rarest_label<'t>(&self, terms: &'t NodeTerms) -> Option<(&'t Str, &'t [Str])> {
         let first = terms.demanded_label()?;
         if is_label_of_host(first.0) {
@@ -39,7 +41,7 @@ impl View<'_> {
         Some(rarest.map_or(first, |label| (&label.key, &label.values)))
     }
 
-    /// The nodes that reach a volume.
+    /// Returns the nodes that match the node affinity of a volume, or all nodes if it has none.
     pub(crate) fn nodes_reaching(&self, volume: &VolumeInfo) -> NodeSet {
         let table = self.nodes();
         let Some(terms) = &volume.affinity else { return table.present().clone() };

@@ -10,13 +10,13 @@ pub enum StartFailure {
     ErrImagePull,
     ImagePullBackOff,
     CreateContainerConfigError,
-    /// Any other reason. `quorate why` shows it.
+    /// Any other reason. `quorate why` shows the reason that the kubelet has reported.
     ContainerError,
 }
 
 impl StartFailure {
-    /// Returns why a container of the pod does not start. Returns None if no container is waiting,
-    /// or if the reason is the normal `ContainerCreating`.
+    /// Returns why the pod's first waiting container does not start. Returns None if no container
+    /// is waiting, or if the reason is a normal one: `ContainerCreating` or `PodInitializing`.
     pub(super) fn of(pod: &Pod) -> Option<Self> {
         Some(match &**pod.waiting_container()?.1 {
             "ContainerCreating" => return None,

@@ -44,7 +44,8 @@ impl Snapshot {
     /// in an overlay.
     ///
     /// Only the old pod shows what webhooks and operators add, such as a sidecar. So the old spec
-    /// is kept, unless the template has changed.
+    /// is kept, unless the template has changed. Only its resources may be reset to those of the
+    /// template: see `reset_resources`.
     pub(crate) fn next_pod(&self, old: &Pod) -> Pod {
         let mut pod = old.created_again();
         pod.metadata.deletion_timestamp = None;
@@ -121,8 +122,8 @@ impl Snapshot {
         claims.collect()
     }
 
-    /// Stores the StatefulSets whose template differs from one of their pods. Storing all
-    /// StatefulSets would take too much memory.
+    /// Stores each StatefulSet that has a pod with an old revision, or with other resources than
+    /// the template. Storing all StatefulSets would take too much memory.
     pub(super) fn keep_templates(&mut self, objects: &Objects) {
         let sets: FxHashMap<_, _> = objects.stateful_sets.iter().map(|it| (it.key(), it)).collect();
         for pod in &objects.pods {
@@ -150,7 +151,7 @@ impl Snapshot {
         pod_of_set(rollout.set.as_deref().filter(|_| applies)?, ordinal(name)?.into())
     }
 
-    /// Whether its StatefulSet would create the pod from a newer template.
+    /// Whether the pod's StatefulSet would create it again from a newer template.
     pub(crate) fn is_outdated(&self, pod: &Pod) -> bool {
         let rollout = set_of(pod).and_then(|set| self.rollouts.get(&set));
         rollout.zip(pod.metadata.labels.get(REVISION)).is_some_and(|(rollout, own)| {

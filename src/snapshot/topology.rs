@@ -38,7 +38,7 @@ pub struct DomainSums {
 const NO_DOMAIN: u32 = u32::MAX;
 
 /// A domain with at least 1/64 of all nodes is also stored as a bit set. Adding it to another set
-/// then takes one operation for 64 nodes. All such sets of a column take less than 8 bytes per
+/// then takes one operation for 64 nodes. All such sets of a column take at most about 8 bytes per
 /// node.
 const LARGE_DOMAIN_SHARE: usize = 64;
 
@@ -70,7 +70,7 @@ impl TopologyColumn {
         domain
     }
 
-    /// The node's domain; none if it lacks the key.
+    /// Returns the node's domain, or None if the node lacks the topology key.
     #[inline]
     pub fn domain(&self, node: NodeIndex) -> Option<Domain> {
         let number = self.of_node.get(node.index()).copied().unwrap_or(NO_DOMAIN);
@@ -95,12 +95,12 @@ impl TopologyColumn {
         self.values.get(domain.index())
     }
 
-    /// The domain of this value, if a node has it.
+    /// Returns the domain for a label value, or None if no node has that value.
     pub fn find(&self, value: &str) -> Option<Domain> {
         self.by_value.get(value).copied()
     }
 
-    /// The nodes that have the key.
+    /// Returns the nodes that have a label with this column's topology key.
     pub fn holders(&self) -> &NodeSet {
         &self.holders
     }

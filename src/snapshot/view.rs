@@ -19,7 +19,7 @@ use crate::groups::{Applies, GroupKey, Membership};
 use crate::model::{Labels, PodKey, Resources, Str};
 
 /// The cluster as a decision sees it: a snapshot with an overlay of hypothetical changes. Methods
-/// include the overlay unless they say otherwise.
+/// about placed pods include the overlay unless they say otherwise.
 #[derive(Debug)]
 pub struct View<'a> {
     snapshot: &'a Snapshot,
@@ -38,7 +38,8 @@ pub struct View<'a> {
     /// The pods that this view treats as down, although the status of their budgets still counts
     /// them as healthy.
     disrupted: Option<Arc<Disrupted>>,
-    /// Shuffles equally important victims of a preemption. Without it, their uids decide.
+    /// The seed that orders the victims of a preemption if they have the same priority and start
+    /// time. With None, their uids decide.
     victim_seed: Option<u64>,
 }
 
@@ -93,7 +94,7 @@ impl<'a> View<'a> {
         &self.snapshot.namespaces
     }
 
-    /// Claims and volumes.
+    /// Returns the claims and volumes, with this view's hypothetical claims and decisions.
     pub fn volumes(&self) -> VolumesView<'_> {
         VolumesView::new(
             &self.snapshot.volumes,
@@ -109,8 +110,8 @@ impl<'a> View<'a> {
         self.snapshot.topology_path(keys)
     }
 
-    /// Returns the replica groups of a pod. A pod that is not a member, but mounts a member's
-    /// unbound claim, gets the groups of that member.
+    /// Returns the replica groups of a pod, except those whose requirement does not apply. A pod
+    /// that is not a member, but mounts a member's unbound claim, gets the groups of that member.
     pub fn memberships(&self, pod: &PodInfo) -> Vec<Membership> {
         let groups = &self.snapshot.groups;
         let own = match groups.of_known(&pod.uid) {
@@ -124,7 +125,8 @@ impl<'a> View<'a> {
         all
     }
 
-    /// Returns the nodes with primaries, and how many each has. The overlay is ignored.
+    /// Returns the nodes with primaries, and how many each has. Only groups with
+    /// `Primaries::Balance` are counted, and the overlay is ignored.
     pub fn primaries(&self) -> Vec<(NodeIndex, i64)> {
         let placed = self.snapshot.groups.primaries().iter();
         placed.map(|(node, count)| (*node, i64::from(*count))).collect()
@@ -190,7 +192,9 @@ impl<'a> View<'a> {
         self.victim_seed
     }
 
-    /// Whether the eviction of each pod breaks a budget, if the pods before it are evicted too.
+    /// Returns for each pod whether its eviction breaks a budget, if the pods before it are evicted
+    /// too. Pods that this view treats as down, but that their budgets still count as healthy, are
+    /// counted as evicted first.
     pub(crate) fn breaks_budgets(&self, pods: &[Arc<PodInfo>]) -> Vec<bool> {
         let budgets = self.snapshot.budgets();
         let is_1_38 = self.snapshot.has_rules_of_1_38();
@@ -206,7 +210,8 @@ impl<'a> View<'a> {
         budgets.are_broken_in_release(&all, is_1_38).split_off(all.len() - pods.len())
     }
 
-    /// This view after `kubectl cordon` of these nodes, which also taints them.
+    /// Returns this view as it would be after `kubectl cordon` of these nodes, which also taints
+    /// them.
     pub(crate) fn cordoning(mut self, nodes: &NodeSet) -> Self {
         self.cordons.union_with(nodes);
         self
@@ -218,9 +223,9 @@ impl<'a> View<'a> {
         &self.cordons
     }
 
-    /// Returns the pod and this view as if the pod's data claims had been deleted and created
-    /// again. A new claim that does not wait for its first consumer is removed from the pod,
-    /// because its volume could be created anywhere.
+    /// Returns the pod and this view as if the pod's data claims and ephemeral claims had been
+    /// deleted and created again. A new claim is removed from the pod unless its class is known to
+    /// wait for the first consumer, because its volume could be created anywhere.
     pub(crate) fn with_new_volumes(mut self, pod: PodInfo) -> (PodInfo, Self) {
         let volumes = &self.snapshot.volumes;
         let replaced = self.snapshot.data_claims(&pod);
@@ -368,7 +373,7 @@ impl<'a> View<'a> {
         self.changes.iter().map(|(pod, node, comes)| (&**pod, *node, *comes))
     }
 
-    /// How many pods match, node by node.
+    /// Returns how many pods on each node match the query.
     pub fn matching(&self, query: &PodQuery) -> Arc<NodeCounts> {
         let mut counts = self.matching_placed(query);
         for (pod, node, comes) in self.changes() {
@@ -385,8 +390,8 @@ impl<'a> View<'a> {
     }
 
     /// Calls `visit` with every affinity term of one kind that a placed pod has and that matches
-    /// `pod`, and with the nodes whose pods have the term. A term can be visited several times; the
-    /// caller must add up the weights.
+    /// `pod`, and with the nodes whose pods have the term. A term can be visited several times, so
+    /// the caller must add up the weights. A pod that the overlay removes has a negative weight.
     pub fn terms_towards(
         &self,
         kind: TermKind,
