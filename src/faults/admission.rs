@@ -66,16 +66,16 @@ impl World<'_> {
             // For a binding in a terminating namespace, a real API server answers 403. The daemon
             // treats that as if the pod were gone, so the model answers 404.
             _ if self.binds_in_deleted_namespace(op) => Ruling::Refused(404),
-            // Each renewal of a hold writes the current time to an annotation. `rule` does not
-            // model that annotation, so it is set here.
+            // A real renewal changes a hold, because it writes the current time to an annotation.
+            // The function `rule` does not model that annotation, so set it here.
             Ruling::Unchanged if matches!(op, Op::Repair(RepairOp::RenewHold { .. })) => {
                 let mut hold = pod.cloned().unwrap_or_default();
                 hold.metadata.annotations.insert(RENEWED.into(), self.now.0.to_string().into());
                 Ruling::Changed(Box::new(hold))
             }
-            // A pod of the maximum size accepts fences and nominations once the faults have ended.
-            // Without a fence, Quorate would never learn whether the pod is bound, and would
-            // reserve its room for ever.
+            // Refuse changes to a pod of the maximum size. After the faults, allow nominations and
+            // fences (writes that make a binding in flight fail). Without a fence, Quorate would
+            // never learn whether the pod is bound, and would reserve its room for ever.
             Ruling::Changed(_)
                 if is_full
                     && !(self.healed && matches!(op, Op::Fence { .. } | Op::Nominate { .. })) =>

@@ -18,14 +18,16 @@ use crate::api::phase::PhaseName;
 use crate::api::{self, Kind, Object as _};
 use crate::model::{Instant, PodKey, Str};
 
-/// Of a thousand pods that enter a phase, how many are disturbed, until the run has disturbed one
-/// pod in that phase. Gated pods that have a hold are always disturbed.
+/// The chance, in thousandths, that a pod is disturbed when it enters a scheduling phase. A run
+/// disturbs only one pod for each phase, apart from gated pods that have a hold, which are always
+/// disturbed.
 const AIMED_PERMILLE: u64 = 400;
-/// Of a thousand draws of a disturbance, how many have the deletion of the pod's namespace among
-/// their choices. It is kept rare, because a run has little left to test without its namespace.
+/// The chance, in thousandths, that deleting the pod's namespace is one of the options when a
+/// disturbance is picked. It is low, because a run has little left to test without its namespace.
 const NAMESPACE_PERMILLE: u64 = 300;
-/// How long a finalizer keeps a pod, and how long the namespace controller waits, in milliseconds.
+/// How long a finalizer keeps a deleted pod, in milliseconds.
 const FINALIZER_MS: (u64, u64) = (10_000, 200_000);
+/// How long the namespace controller waits before it empties a namespace, in milliseconds.
 const NAMESPACE_MS: (u64, u64) = (1_000, 10_000);
 
 impl World<'_> {
@@ -44,8 +46,8 @@ impl World<'_> {
             possible.extend([NodeTainted, NodeLost, NodeDeleted]);
         }
         let Some(disturbance) = dice.pick(&possible).copied() else { return };
-        // A gated pod has a node only while its hold lasts. That is rare, so such a pod is
-        // always disturbed.
+        // Always disturb a pod that has a scheduling gate and a node that a hold reserves for it,
+        // because such pods are rare.
         let is_rare = phase == PhaseName::Gated && node.is_some();
         let mut is_drawn = || dice.permille(AIMED_PERMILLE) && self.aimed.insert(phase);
         if self.healed || !is_pending || !(is_rare || is_drawn()) {

@@ -114,7 +114,8 @@ pub struct Checker {
     chosen: BTreeMap<usize, [Vec<(PodKey, Str)>; 2]>,
     /// The bindings that a process has decided but not sent yet.
     wanted: BTreeMap<(usize, EffectId), PostId>,
-    /// The bindings that were sent, and whose process has no answer that reports the outcome.
+    /// The bindings that a process has sent, and for which no answer has told it whether they
+    /// succeeded.
     unanswered: BTreeMap<(usize, EffectId), PostId>,
     /// Who has bound each pod, by uid.
     bound_by: FxHashMap<Str, Writer>,
@@ -196,8 +197,9 @@ impl Checker {
             Op::Bind { pod, uid, .. } => (uid.clone(), pod),
             Op::Nominate { pod, .. } | Op::DeletePod { pod, .. } if is_hold(pod) => return,
             Op::Nominate { pod, uid, node } => {
-                // A withdrawn nomination stays in `expected`. As long as the pod still shows that
-                // nomination, the process may choose the node again without a new call.
+                // If the call withdraws a nomination (an empty `node`), keep the old node in
+                // `expected`. As long as the pod still shows the old nomination, the process may
+                // choose that node again without a new call.
                 if !node.is_empty() {
                     self.expected.insert((sent.process, uid.clone()), node.clone());
                     self.preemption.nominates(sent.process, uid);
@@ -449,9 +451,9 @@ impl Checker {
         self.wanted.insert((sent.process, sent.effect.id), post);
     }
 
-    /// Whether the latest binding that the process has decided for this version of the pod names
-    /// another node than `placed.node`. If somebody else then binds the pod to `placed.node`, for
-    /// example because it was nominated there, the process cannot know that.
+    /// Whether the process has last decided to bind this version of the pod to a node other than
+    /// `placed.node`. Such a process cannot be expected to know if somebody else binds the pod to
+    /// `placed.node`, for example because the pod was nominated there.
     fn is_sent_elsewhere(&self, process: usize, placed: &PodOnNode<'_>) -> bool {
         let meta = &placed.pod.metadata;
         let latest = self.latest.get(&(process, meta.uid.clone()));

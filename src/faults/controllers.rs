@@ -15,16 +15,18 @@ use crate::api::{self, Kind, Object as _};
 use crate::model::{PodKey, Str, Taint};
 use crate::sim::controllers::set_ready;
 
-/// How long a controller takes to react, in milliseconds: while there are faults, and afterwards.
-/// The second range is shorter than any grace period. So after the faults, the replacement of a
-/// displaced pod does not take the room that the eviction frees, even if there is no hold.
+/// How long a controller takes to react while there are faults, in milliseconds.
 const REACTION_MS: (u64, u64) = (10, 3_000);
+/// How long a controller takes to react after the faults, in milliseconds. This is shorter than any
+/// grace period, so a displaced pod is replaced while it still occupies its room. The replacement
+/// then cannot take that room, even if there is no hold.
 const HEALED_REACTION_MS: (u64, u64) = (10, 80);
 /// How long a pod takes to become ready, in milliseconds.
 const MEMBER_START_MS: (u64, u64) = (2_000, 40_000);
 const STATELESS_START_MS: (u64, u64) = (500, 5_000);
-/// How long the first member of some databases is not ready at the start, in milliseconds. A move
-/// waits until all members are up, so this spreads moves over the time of the faults.
+/// How long the first member of some databases stays unready at the start of a run, in
+/// milliseconds. A move waits until all members are up, so this delay makes moves begin at
+/// different times during the faults.
 const FIRST_START_MS: (u64, u64) = (5_000, 180_000);
 /// How long a node is not ready, and how long the autoscaler takes for a new one, in milliseconds.
 const OUTAGE_MS: (u64, u64) = (10_000, 90_000);
@@ -235,8 +237,9 @@ impl World<'_> {
                 node: &other.status.nominated_node_name,
                 doubtful: false,
             }));
-            // `rival.rs` simulates the same kube-scheduler, so the pods that it is binding there
-            // count on their nodes too.
+            // Also count the pods that `rival.rs` is binding on their chosen nodes. That module and
+            // this function simulate one and the same kube-scheduler, which knows its own
+            // decisions.
             let unbound = self.history.pods.values().filter(|own| own.spec.node_name.is_empty());
             scene.placed.extend(unbound.filter_map(|own| {
                 let node = self.rival.assumed.get(&own.metadata.uid)?;

@@ -1,6 +1,7 @@
-//! S22: all members of a database are drained at once, and replicas of the eviction guard decide
-//! with their shared ledger. One replica may have an outdated view of the cluster. No pod is
-//! really evicted.
+//! Checks that the eviction guard lets no member go that a database needs (S22). A simulated drain
+//! asks to evict all members at once, and two replicas of the guard decide with a shared ledger of
+//! approved evictions. One replica may have an outdated view of the cluster. No pod is really
+//! evicted.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +15,8 @@ use crate::placement::{FailureDomains, Topology};
 use crate::safety::{EvictionRequest, Ledger, Limit, Outcome, Ruling};
 use crate::snapshot::{PodInfo, Snapshot};
 
-/// Of a thousand crashes of a member or steps of its move, how many trigger a simulated drain.
+/// The chance, in thousandths, that a drain is simulated when a member crashes or its Move is
+/// written.
 const DRAIN_PERMILLE: u64 = 200;
 /// The most writes by which the view of a replica of the eviction guard lags behind.
 const LAG_MAX: u64 = 30;

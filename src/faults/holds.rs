@@ -14,8 +14,8 @@ use crate::sim::rules::new_pod;
 
 /// Of a thousand clusters, how many refuse all holds until the faults end.
 const REFUSING_PERMILLE: u64 = 200;
-/// Of a thousand nominations of a pod with claims or of a hold for a volume, how many are followed
-/// by the end of their process, in a run with crashes.
+/// The chance, in thousandths, that a process ends right after it nominates either a pod with
+/// claims or a hold for a new volume. Applies only to runs with crashes.
 const LAST_NOMINATION_PERMILLE: u64 = 30;
 /// How long a hold may remain after the last change of a Move or of a workload's pod. Quorate keeps
 /// a member's room for 15 minutes.
@@ -45,8 +45,9 @@ impl World<'_> {
         DENIED
     }
 
-    /// Sometimes decides to end the process between a hold and the write to a claim, and returns
-    /// how it ends. This applies to calls that nominate a hold for a volume, or a pod with claims.
+    /// Sometimes decides to end the process after the call `op`, before it can write to a claim.
+    /// Returns how the process ends, or None if it continues. Applies only if `op` nominates a pod
+    /// with claims or a hold for a new volume.
     pub(super) fn end_before_claim(&mut self, op: &Op) -> Option<ProcessEnd> {
         let Op::Nominate { pod, node, .. } = op else { return None };
         let pod = self.pod(pod).filter(|_| !node.is_empty())?;

@@ -17,9 +17,9 @@ use crate::process::{failure_of, may_leave};
 use crate::scheduler::{CALL_DEADLINE, Effect, Op, Outcome, RepairOp, Reply};
 use crate::sim::rules::{Ruling, key_of};
 
-/// How long after the end of its process a call other than an eviction can still be carried out.
-/// The connection closes with the process, and the API server finishes a call that it has received
-/// within the call's deadline.
+/// A call can still be carried out for this long after the process that sent it has ended. The
+/// connection closes with the process, and the API server finishes a received call within the
+/// call's deadline. Evictions are exempt from this limit.
 const ORPHAN_MAX: Duration = CALL_DEADLINE;
 /// The shortest delay of a call that a fault makes late, in milliseconds.
 const LATE_MS_MIN: u64 = 1_000;

@@ -63,9 +63,9 @@ impl RepairCounts {
 }
 
 impl RunOutcome {
-    /// If this outcome has broken a promise, returns it unchanged. Otherwise runs `next`, and
-    /// returns its outcome with the counts of faults and disturbances and the hash of this one
-    /// added.
+    /// Chains two runs. If this run has broken a promise, returns its outcome unchanged. Otherwise
+    /// runs `next` and returns that outcome, extended by this run's hash and its counts of faults
+    /// and disturbances.
     pub fn then(
         self,
         next: impl FnOnce() -> Result<Self, ProfileError>,

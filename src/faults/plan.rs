@@ -23,7 +23,7 @@ pub const FAULTS_LAST: Duration = Duration::from_secs(240);
 const ARRIVALS_LAST: Duration = Duration::from_secs(150);
 /// Of a thousand pods with claims, how many lose their claims. The same share of disks is deleted.
 const DROPPED_PERMILLE: u64 = 120;
-/// Without repair, one of this many seeds has the cluster with databases.
+/// In runs without repair, one in this many seeds gets a cluster with databases.
 const DATABASES_EVERY: u64 = 3;
 
 /// Everything that is decided before a run starts: its cluster, its faults and its
@@ -142,9 +142,9 @@ impl RunPlan {
         disks::classes().into_iter().chain(self.workloads.is_some().then(network)).collect()
     }
 
-    /// The lowest and the highest rate of a clock, in thousandths of the true rate. With an
-    /// election, the range is narrow: a lease is safe only if no clock is 50 % faster than another,
-    /// less a margin for the duration of a call.
+    /// The lowest and the highest rate of a clock, in thousandths of the true rate. With a leader
+    /// election, the range is narrow. A lease is safe only if clocks differ in speed by less than
+    /// 50 %, and part of that tolerance is needed for the duration of a call.
     pub fn clock_rates(&self) -> (u64, u64) {
         if self.seats > 1 { (920, 1080) } else { (500, 2000) }
     }

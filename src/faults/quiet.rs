@@ -110,9 +110,9 @@ impl World<'_> {
         self.check_end();
         self.part_waiting_pods()?;
         let waiting = self.history.pods.values().filter(|pod| pod.spec.node_name.is_empty());
-        // Each pending pod may get one write that updates the reason in its condition, unless it
-        // can never be bound. Each nominated pod may get one more, which clears the nomination: the
-        // node may have been missing at the pod's last attempt.
+        // Count the writes that Quorate may still make. Allow one for each pending pod that can
+        // ever be bound, to update the reason in its condition. Allow one more for each nominated
+        // pod, to clear the nomination: the node may have been missing at the pod's last attempt.
         let writes = waiting.map(|pod| {
             u64::from(!is_hopeless(pod)) + u64::from(!pod.status.nominated_node_name.is_empty())
         });

@@ -28,11 +28,14 @@ const EVICTION_FAULT_PERMILLE: u64 = 250;
 /// Of a thousand calls of repair, how many are followed by the end of their process. Evictions have
 /// their own rate, and reads and renewals never trigger this.
 const LAST_CALL_PERMILLE: u64 = 50;
-/// Of a thousand writes of a Move in the phase `MakingRoom` or `Evicting`, how many are followed by
-/// a crash of another member, and how many by a pod that tries to preempt that member.
+/// The chance, in thousandths, that another member of the database crashes after a Move is written
+/// in the phase `MakingRoom` or `Evicting`.
 const CRASH_PERMILLE: u64 = 120;
+/// The chance, in thousandths, that an urgent pod tries to preempt another member of the database
+/// after a Move is written in the phase `MakingRoom` or `Evicting`.
 const PREEMPTION_PERMILLE: u64 = 80;
-/// How long after the step of a move the crash or the preemption occurs, in milliseconds.
+/// The delay from the write of a Move to the crash or preemption of another member that the
+/// simulation injects, in milliseconds.
 const DISTURBANCE_MS: (u64, u64) = (0, 13_000);
 /// Within this time after the faults, all moves must be over and all easy repairs must be made.
 const REPAIRED_WITHIN: Duration = Duration::from_secs(3 * 3600);

@@ -25,8 +25,8 @@ const LANDING_MS: (u64, u64) = (1, 950);
 /// Of a thousand bindings, how many are slow, and how long these take in milliseconds.
 const SLOW_PERMILLE: u64 = 100;
 const SLOW_LANDING_MS: (u64, u64) = (950, 5_000);
-/// For how long after creating a hold Quorate expects bindings that were decided without
-/// seeing the hold.
+/// After creating a hold, Quorate waits this long for bindings that the other scheduler decided
+/// before it saw the hold.
 const EXPECTED_WITHIN: Duration = Duration::from_secs(1);
 /// Of a thousand writes that show Quorate's choice of a node, how many trigger a competing
 /// ("greedy") pod.
@@ -112,8 +112,9 @@ impl World<'_> {
         if self.pod(pod).is_none_or(|pod| pod.metadata.uid != *uid) {
             return;
         }
-        // S25 excuses a binding that arrives after Quorate has stopped waiting for it. Quorate
-        // measures that wait on its own clock, so assume the fastest possible clock.
+        // Record whether this binding arrives after Quorate has stopped waiting for bindings that
+        // ignore its hold. The check S25 does not blame Quorate for those. Quorate measures the
+        // wait on its own clock, so assume the fastest possible clock.
         let has_fast_clocks = self.plan.faults.contains(Fault::Clock);
         let rate = if has_fast_clocks { self.plan.clock_rates().1 } else { RIGHT };
         let took = self.now.since(*seen_at).as_micros() * u128::from(rate) / u128::from(RIGHT);

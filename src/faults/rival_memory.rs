@@ -6,8 +6,8 @@ use super::dice::Dice;
 use crate::api;
 use crate::model::{Instant, PodKey, Str};
 
-/// The most writes by which the other scheduler's view lags behind. In a quiet cluster, that
-/// can be minutes.
+/// The other scheduler's view of the cluster is at most this many writes old. In a quiet cluster,
+/// these writes can span minutes.
 const LAG_MAX: u64 = 30;
 
 /// What the other scheduler remembers.
@@ -28,8 +28,8 @@ pub struct RivalBinding {
     pub pod: PodKey,
     pub uid: Str,
     pub node: Str,
-    /// The other scheduler decided on an old view of the cluster. This is the last time at which
-    /// that view was still current.
+    /// The last time at which the view of the cluster that the other scheduler used for this
+    /// binding was still up to date.
     pub seen_at: Instant,
 }
 
@@ -39,9 +39,9 @@ impl Rival {
         Self { dice, written: Vec::new(), assumed: BTreeMap::new(), clock_jumped: None }
     }
 
-    /// Picks the revision that the other scheduler has seen, and returns it with the last time at
-    /// which it was the newest one. One watch shows all pods in order, so that revision includes
-    /// the current version of `pod`, the pod that is being placed.
+    /// Picks the revision that the other scheduler sees: up to `LAG_MAX` writes old, but never
+    /// older than `pod`, the pod that it is placing. Returns that revision and the time of the next
+    /// write, which made it outdated, or `now` if there is no later write.
     pub(super) fn picture(&mut self, pod: &api::Pod, now: Instant) -> (u64, Instant) {
         let lag = usize::try_from(self.dice.range(0, LAG_MAX)).unwrap_or(0);
         let own = pod.metadata.resource_version.parse().unwrap_or(0);

@@ -35,9 +35,9 @@ const ROOM_LATE_MS: (u64, u64) = (10, 30_000);
 const ROOM_WRONG_PERMILLE: u64 = 300;
 const ROOM_WRONG_MAX: i64 = 4;
 /// Of a thousand deleted pods that are not members of a StatefulSet, how many also lose their
-/// claims. Of a thousand claims that were deleted while their pod was pending, how many are created
-/// again.
+/// claims.
 const DROPPED_PERMILLE: u64 = 300;
+/// Of a thousand claims that were deleted while their pod was pending, how many are created again.
 const RENEWED_PERMILLE: u64 = 700;
 
 impl World<'_> {

@@ -259,7 +259,8 @@ impl World<'_> {
             Some(_) => {}
             // A silent watch sends nothing, not even its end.
             None if stream.silent => {}
-            // This timer was for the wait of a streaming list, which has since become a watch.
+            // Ignore an outdated timer. It limited how long a streaming list waits for the watch
+            // cache, but the list has since been sent and continues as a watch.
             None if self.now < stream.ends_at => {}
             None => self.end(id, Line::End),
         }

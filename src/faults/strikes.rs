@@ -25,11 +25,12 @@ const PAUSE_MS: (u64, u64) = (2_000, 120_000);
 /// How long it takes until a process that died is started again, in milliseconds. By then, the
 /// calls that it has sent have arrived or are lost.
 const RESTART_MS: (u64, u64) = (5_000, 20_000);
-/// The most calls that a process still sends between the planning of its end and the end itself.
+/// A process that is chosen to be killed or stopped sends at most this many more calls first.
 const CALLS_MAX: u64 = 40;
-/// Of a thousand ends of a process, how many are a request to stop rather than a kill. Of a
-/// thousand such requests, how many come at once rather than during a call.
+/// The chance, in thousandths, that a process that is to end is asked to stop rather than killed.
 const STOPS_PERMILLE: u64 = 500;
+/// The chance, in thousandths, that a request to stop comes at once rather than during a later
+/// call.
 const IDLE_PERMILLE: u64 = 200;
 
 impl World<'_> {

@@ -62,7 +62,7 @@ pub struct Scale {
     edited_for: Duration,
     /// How many times each node gets a pod that its kubelet rejects.
     rejected_rounds: (u64, u64),
-    /// How often each node is nominated for a pod that no scheduler handles.
+    /// For each node, how many pods the tenant nominates to it. No scheduler handles these pods.
     nominated_rounds: (u64, u64),
     /// The most nodes that the tenant targets.
     nodes_max: usize,
@@ -119,8 +119,8 @@ impl TenantBehavior {
     }
 }
 
-/// Whether the pod stands in for one of the maximum size, so that the API server refuses writes to
-/// it.
+/// Whether the pod has the label that makes the simulated API server treat it as an object of the
+/// maximum size, and so refuse writes to it.
 pub fn is_full(pod: &api::Pod) -> bool {
     pod.metadata.labels.contains_key(FULL)
 }

@@ -21,9 +21,9 @@ pub const DO_NOT_EVICT: [(&str, &str); 2] = [
 ];
 
 const NODE_MILLI_CPU: i64 = 4_000;
-/// Of a thousand clusters, how many have an application with more pods than there is room for, and
-/// how many pods it has beyond the free CPU of the cluster.
+/// Of a thousand clusters, how many have a stateless application with more pods than fit.
 const BACKLOG_PERMILLE: u64 = 250;
+/// How many more pods an oversized stateless application has than fit into the cluster's free CPU.
 const BACKLOG_PENDING: usize = 6;
 /// The priority of urgent pods, which is higher than that of any member.
 const URGENT: i32 = 1_000;
@@ -45,7 +45,8 @@ pub struct Workloads {
     pub broken_node: Option<Str>,
 }
 
-/// A StatefulSet with the labels of a preset.
+/// A simulated database: a StatefulSet whose labels match one of Quorate's presets for database
+/// engines.
 #[derive(Clone, Debug)]
 pub struct TestedDatabase {
     pub name: Str,
@@ -250,8 +251,8 @@ impl TestedDatabase {
         let disks = [Network, Network, Network, Network, Network, Zonal, Zonal, Local, EmptyDir];
         let disk = *dice.pick(&disks).unwrap_or(&Network);
         let size = if dice.permille(300) { 5 } else { 3 };
-        // Any two nodes of RabbitMQ can hold two of the three replicas of a queue, so RabbitMQ can
-        // lose only one member.
+        // Most engines need a majority. RabbitMQ can lose only one member, because any two of its
+        // members may hold two of the three replicas of a queue.
         let needed = if engine == RabbitMq { size - 1 } else { size / 2 + 1 };
 
         let labels = [engine.labels(), &[(INSTANCE, &name)]].concat();

@@ -92,8 +92,8 @@ pub struct World<'a> {
     /// The first difference between a scheduler and the replay of its events (R3). Only runs with
     /// an extender are replayed.
     pub(super) replay_difference: Arc<OnceLock<String>>,
-    /// Describes the first entry in a table of the scheduler that the phase of its pod
-    /// forbids (S27).
+    /// Describes the first violation of S27 that was found: a table of the scheduler has an entry
+    /// for a pod that is gone, or whose scheduling phase does not allow that entry.
     pub(super) stray_entry: Option<String>,
     pub(super) observer: Observer,
     /// The phases in which a pod has been disturbed on purpose.

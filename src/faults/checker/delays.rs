@@ -34,9 +34,10 @@ impl BindingDelays {
         }
     }
 
-    /// Checks T1 by comparing these delays with those of a run `without` the tenant, and returns
-    /// the violation, if any. Message times differ between the runs, so the baseline is the slowest
-    /// pod of the run without the tenant.
+    /// Checks that the tenant has not delayed other pods (T1), and returns the violation, if any.
+    /// `self` has the delays of a run with the tenant, and `without` those of a run without it.
+    /// Each pod is compared with the slowest pod of `without`, because message times differ between
+    /// the runs.
     pub fn broken_beside(&self, without: &Self) -> Option<Broken> {
         let usual = without.took.values().max().copied().unwrap_or_default();
         let most = usual * TIMES_MAX + MORE_MAX;

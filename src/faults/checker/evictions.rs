@@ -54,8 +54,9 @@ impl Checker {
         }
         let has_room = |pod: &&api::Pod| {
             let mut placed = self.placed(process, &pod.metadata.uid, mirror, history);
-            // A member that is moving away may still have its room on the old node, and so may a
-            // restarted member whose hold was denied. Both count there as doubtful.
+            // The process may still reserve room on this node for a member that is moving away from
+            // it, or for a restarted member whose hold was denied. Add these members as doubtful
+            // pods, which the process is free to count on the node or not.
             let moves = history.moves.values().filter(|plan| plan.status.phase.is_active());
             let moving = moves.filter(|plan| plan.spec.from == *node);
             let members = moving.filter_map(|plan| mirror.pods.get(&plan.pod()));

@@ -13,9 +13,9 @@ use crate::faults::mirror::Mirror;
 use crate::faults::pods::is_hold;
 use crate::model::{Instant, PodKey, Str};
 
-/// How often a process may begin to preempt for one pod in `ROUNDS_WITHIN`. Quorate gives up
-/// after three rounds. The victims of two more rounds may leave late, because their deletion
-/// got no answer.
+/// The most rounds of preemption that a process may begin for one pod within `ROUNDS_WITHIN`.
+/// Quorate gives up after three rounds. The checker allows two more, because a victim whose
+/// deletion got no answer may leave late.
 const ROUNDS_MAX: usize = 5;
 const ROUNDS_WITHIN: Duration = Duration::from_secs(25 * 60);
 const HOLDS_MAX: usize = 384;
@@ -23,15 +23,15 @@ const HOLDS_MAX: usize = 384;
 /// What the checker remembers about preemption, by process and by the uid of the pending pod.
 #[derive(Debug, Default)]
 pub struct PreemptionRecord {
-    /// The pods that have been nominated, and for which no round of preemption has been counted
-    /// since.
+    /// The nominated pods for which the next deletion of a victim counts as a new round of
+    /// preemption.
     nominated: BTreeSet<(usize, Str)>,
     /// When the first victim of each round of preemption was deleted.
     rounds: BTreeMap<(usize, Str), Vec<Instant>>,
     /// The old node of each restarted member whose hold was denied, by the uid of its new pod.
     denied_restarts: BTreeMap<Str, Str>,
-    /// For each process, the pods in `denied_restarts` whose room it still kept, before and after
-    /// its last turn.
+    /// For each process, the uids of the restarted members whose room it still reserved although
+    /// their hold was denied. The two lists are from before and after its last turn.
     kept: BTreeMap<usize, [Vec<Str>; 2]>,
 }
 
@@ -51,8 +51,9 @@ impl PreemptionRecord {
             && kept.any(|uid| *uid == member.metadata.uid)
     }
 
-    /// Records the restarted members whose room the process still keeps. A denied hold has no pod,
-    /// so only the cache of the process shows when the hold ends.
+    /// Records the restarted members whose room the process still reserves although the API server
+    /// refused to create their hold pod. Only the cache of the process shows when such a
+    /// reservation ends.
     fn note_kept(&mut self, process: usize, cache: &Cache) {
         let kept = self.denied_restarts.iter().filter(|(uid, node)| {
             let mut held = cache.snapshot.nominated_for(node);
@@ -96,8 +97,9 @@ impl Checker {
         }
     }
 
-    /// Returns pairs of a pod and a node: the nodes that a process had chosen before or after its
-    /// last turn, and the nodes on which it sees a hold for a member.
+    /// Returns the nodes on which a process may be reserving room, each paired with the pod that
+    /// the room is for. They come from the choices that the process had made before or after its
+    /// last turn, and from the holds that it sees.
     pub(super) fn held_places<'a>(
         &'a self,
         process: usize,
@@ -110,9 +112,10 @@ impl Checker {
         chosen.map(|(key, node)| (key.clone(), node)).chain(shown).collect()
     }
 
-    /// S20: counts a round of preemption when the first victim after a nomination is deleted. `key`
-    /// names the victim, which is ignored unless exactly one pod waits for its room. `now` is on
-    /// the clock of the process, because the process cannot notice that its clock has jumped.
+    /// S20: records that the victim `key` is preempted. The first victim after a pod's nomination
+    /// counts as a new round of preemption for that pod. The victim is ignored unless exactly one
+    /// pod waits for its room. `now` is on the clock of the process, because the process cannot
+    /// notice that its clock has jumped.
     pub fn preempted(&mut self, process: usize, key: &PodKey, history: &History, now: Instant) {
         let Some(victim) = history.pods.get(key) else { return };
         let waiting = history.pods.values().filter(|pod| {

@@ -16,13 +16,13 @@ use crate::model::{PodKey, Str};
 /// have become useless only a moment before.
 const RENEWALS_MAX: u32 = 1;
 /// How often in a row a hold may be renewed while its member has no pod, and no other member is
-/// down or leaving. These renewals take about a minute.
+/// down or leaving. This many renewals take about a minute in total.
 const RENEWALS_WITHOUT_MEMBER_MAX: u32 = 13;
 
 #[derive(Debug, Default)]
 pub struct OwnPodRecord {
-    /// For each process and hold, the hold's current flaw, and how often in a row it was
-    /// renewed with it.
+    /// For each process and hold: what is wrong with the hold, and how many times in a row the
+    /// process has renewed the hold despite that flaw.
     renewals: BTreeMap<(usize, PodKey), (&'static str, u32)>,
     /// For each member, the nodes that all processes knew when it got its first placeholder.
     old_nodes: BTreeMap<Str, BTreeSet<Str>>,
@@ -86,8 +86,9 @@ impl Checker {
     }
 }
 
-/// Returns what is wrong with a hold that keeps room for the successor of a pod, and how often in a
-/// row it may be renewed with that flaw. Returns None if no flaw is found, or for other holds.
+/// Checks a hold that reserves room for the replacement of a pod. Returns what is wrong with the
+/// hold, and how many renewals in a row are tolerated despite that flaw. Returns None if no flaw is
+/// found, or if the hold is not for a replacement.
 fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<(&'static str, u32)> {
     let room = HeldRoom::of(hold).filter(|room| !room.predecessor.is_empty())?;
     let offered = ResourceSum::of_node(mirror.nodes.get(&PodKey::new("", room.node.clone()))?);

@@ -27,9 +27,9 @@ pub struct RepairRecord {
     /// The databases and stateless applications of the run. None if the cluster has none.
     pub workloads: Option<Arc<Workloads>>,
     pub counts: RepairCounts,
-    /// How often a Move was written, a placeholder was created, or a pod of a workload was created,
-    /// bound, marked for deletion or changed its readiness. While this number stays, repair is
-    /// idle.
+    /// A counter that shows whether repair is active: repair is idle while it does not grow. It
+    /// grows when a Move is written, a placeholder is created, or a pod of a workload is created,
+    /// bound, marked for deletion or changes its readiness.
     pub changes: u64,
     /// Whether the faults have ended.
     pub is_healed: bool,
@@ -377,7 +377,8 @@ mod tests {
     use crate::sim::controllers::set_ready;
     use crate::testing::pod;
 
-    /// What happens to a member of a database that needs two of three.
+    /// One step of a test: an event that happens to the member with this index, in a database that
+    /// needs two of its three members.
     #[derive(Clone, Copy)]
     enum Step {
         Crashes(usize),

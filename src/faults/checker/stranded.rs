@@ -26,8 +26,9 @@ pub struct OrderRecord {
     open: BTreeMap<PodKey, VolumeOrder>,
     /// The members for which the API server has refused a hold.
     refused: BTreeSet<PodKey>,
-    /// The uids of the other scheduler's pods whose bindings may have arrived after Quorate had
-    /// stopped waiting for bindings that were decided without seeing its hold.
+    /// The uids of the other scheduler's pods whose bindings may have arrived too late for Quorate
+    /// to be blamed. After creating a hold, Quorate waits only briefly for bindings that the other
+    /// scheduler decided before it saw the hold.
     late: BTreeSet<Str>,
 }
 
@@ -58,9 +59,9 @@ impl OrderRecord {
         self.late.insert(uid.clone());
     }
 
-    /// Whether Quorate is to blame if `rival` takes the member's room. It is if `rival` belongs to
-    /// the other scheduler, and either a hold should have kept it off the node, or Quorate knew of
-    /// it and still ordered the volume for a full node.
+    /// Whether Quorate is to blame if the pod `rival` takes the member's room. Quorate is to blame
+    /// only for a pod of the other scheduler, in two cases: a hold should have kept `rival` off the
+    /// node, or Quorate knew of `rival` and still ordered the volume for a full node.
     fn is_avoidable(&self, order: &VolumeOrder, member: &api::Pod, rival: &api::Pod) -> bool {
         let uid = &rival.metadata.uid;
         if rival.spec.scheduler_name != FOREIGN || order.harmless.contains(uid) {
@@ -73,9 +74,9 @@ impl OrderRecord {
         can_hold && rival.priority() <= member.priority() && !self.late.contains(uid)
     }
 
-    /// Whether the member would not fit on the node of the order even without the pods that Quorate
-    /// could have avoided. In that case, the member's hold ends once it has its volume, and other
-    /// pods may take the remaining room.
+    /// Whether the member would not fit on the node for which its volume was ordered, even without
+    /// the pods for which Quorate is to blame. If so, Quorate ends the member's hold once the
+    /// volume exists, and other pods may take the remaining room.
     fn is_lost_anyway(
         &self,
         order: &VolumeOrder,
@@ -147,8 +148,8 @@ impl Checker {
             {
                 self.orders.open.values_mut().for_each(|order| order.note_arrival(new, history));
             }
-            // Orders on a deleted node are excused, because a hold outlasts its node
-            // only for a while.
+            // Stop checking the volumes that were ordered for a deleted node. Quorate keeps a hold
+            // only for a limited time after its node is deleted.
             (Some(StoredObject::Node(old)), None) => {
                 self.orders.open.retain(|_, order| order.node != old.metadata.name);
                 return;
@@ -162,8 +163,8 @@ impl Checker {
         open.retain(|claim, order| {
             order.pending_pod(history).is_some_and(|member| {
                 let is_lost = |nodes, pods| self.orders.is_lost_anyway(order, member, nodes, pods);
-                // The process may still count a pod that has already left the node, so
-                // check its view too.
+                // Also test whether the node looks too full in the view of the process, which may
+                // still include a pod that has already left the node.
                 let known = self.mirrors.get(&order.process);
                 let seems_lost = known.is_some_and(|known| is_lost(&known.nodes, &known.pods));
                 !has_volume(claim) || !(is_lost(&history.nodes, &history.pods) || seems_lost)

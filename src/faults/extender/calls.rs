@@ -7,7 +7,8 @@ use crate::faults::world::World;
 use crate::model::Str;
 use crate::scheduler::{EffectId, Op, Outcome, Reply};
 
-/// Of a thousand requests to the extender, how many fail, and also how many get a slow answer.
+/// The chance, in thousandths, that a request to the extender fails. A slow answer has the same
+/// chance.
 const TROUBLE_PERMILLE: u64 = 100;
 /// Of a thousand requests to the extender, how many pause the leader until it has lost its lease.
 /// This happens only in runs with a leader election.
