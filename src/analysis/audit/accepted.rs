@@ -45,8 +45,9 @@ impl Acceptances {
                 self.annotated
                     .get(&(kind.clone(), PodKey::new(key.namespace.clone(), name.clone())))
             };
-            // Older files of accepted findings can name a single StatefulSet that Quorate now
-            // treats as one part of a larger database. Such names still apply.
+            // A file of accepted findings may name a StatefulSet instead of the database that the
+            // StatefulSet is part of, as older files do. If no preset describes the database, such
+            // a name accepts the findings too.
             let of_set = |name: &Str| self.named.get(&format!("{}/{name}", key.namespace));
             let is_by_image = key.preset.is_empty();
 

@@ -23,13 +23,13 @@ pub struct Basis {
     pub facts: Vec<Fact>,
     /// If the quorum rule is only a guess, the assumption behind it.
     pub guess: Option<String>,
-    /// What the rule assumes about the copies of the data.
+    /// What the group's quorum rule assumes about the copies of the data, if anything.
     pub assumed_copies: Option<String>,
     /// A command that users can run on the database to check the assumptions.
     pub check: Option<Command>,
     /// Whether `--ask` would replace assumptions with the answers of the database.
     pub can_ask: bool,
-    /// Whether the running database has confirmed the requirement.
+    /// Whether the running database, queried with `--ask`, has confirmed the group's quorum rule.
     pub is_answered: bool,
     /// Whether the failures that stop the database depend on the members' current roles, which each
     /// failover changes. This is true of a Redis Cluster.
@@ -77,9 +77,9 @@ pub(super) fn engine(group: &GroupStanding<'_>) -> Option<&'static Engine> {
     group.definition.terms.engine.and_then(Engine::named).or_else(by_image)
 }
 
-/// Whether querying the running database with `--ask` could replace assumptions with facts. Returns
-/// false if that has been tried already, or if the answer would only name the primary, as with a
-/// plain replicated Redis.
+/// Whether `--ask` has a query for this group whose answer could replace the audit's assumptions
+/// with facts. Returns false if no query can confirm the quorum rule (a plain replicated Redis only
+/// names its primary), if the database has answered already, or if asking it has failed.
 pub(crate) fn can_ask(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
     let groups = view.snapshot().groups();
     let pod = group.pods.voters().next().filter(|_| !group.definition.terms.is_answered);
@@ -114,8 +114,8 @@ fn facts(group: &GroupStanding<'_>) -> Vec<Fact> {
         (SizeSource::StatefulSet, _) => Fact::read(size, "spec.replicas of its StatefulSets"),
         _ => Fact::assumed(format!("{size}, as its pods suggest")),
     }];
-    // The running database has itself listed the members of this requirement, so drop the fact that
-    // says where their number comes from.
+    // The running database has reported which pods are members of this group. The number of members
+    // is then not derived from any object, so drop the fact that names its source.
     if definition.terms.is_answered && definition.terms.subset.is_some() {
         facts.clear();
     }

@@ -50,9 +50,10 @@ enum PendingCause {
     Volumes,
     /// The API server would refuse the pods that replace the evicted ones.
     NotAdmitted(Refusal),
-    /// Topology spread constraints over these keys count the cordoned node.
+    /// Topology spread constraints over these topology keys treat the cordoned node as usable, and
+    /// so refuse the other nodes. `nodeTaintsPolicy: Honor` would unblock the drain.
     CordonIgnored(String),
-    /// Topology spread constraints over these keys allow no other node.
+    /// Topology spread constraints over these topology keys keep the pods off all other nodes.
     Spread(String),
     Other,
 }

@@ -18,7 +18,8 @@ const UNDONE: &str = " (also in the values of its Helm chart, or the next upgrad
 pub(super) struct Chart {
     /// Whether an upgrade of the chart undoes changes of the object.
     is_owner: bool,
-    /// Whether the fields of the preset are values of the chart, and not fields of the object.
+    /// Whether the preset's field paths refer to the Helm chart's values, and not to the Kubernetes
+    /// object that the advice changes.
     has_values: bool,
 }
 
@@ -41,8 +42,8 @@ impl Chart {
         self.has_values
     }
 
-    /// Returns the field to change in the object: `of_object` if the preset's `field` is a value of
-    /// a chart, and otherwise `field` itself.
+    /// Returns the path of the field to change in the Kubernetes object. That is the preset's
+    /// `field`, unless the preset's paths refer to Helm values. Then it is `of_object`.
     pub(super) fn field(self, field: &Str, of_object: &str) -> Str {
         if self.has_values { of_object.into() } else { field.clone() }
     }

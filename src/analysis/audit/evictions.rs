@@ -44,8 +44,9 @@ pub(super) fn weakness(
     }
     if covered.is_empty() && free == group.placed {
         let may_have_one = |pod: &Arc<PodInfo>| match budgets_of_operator(snapshot, pod) {
-            // A budget that selects no pod here may still cover the real pods, which can have more
-            // labels than Quorate derives from the manifests.
+            // The operator creates no budget, but a budget in the namespace that selects no pod may
+            // be meant for this one: real pods can have more labels than Quorate derives from
+            // manifests.
             Some(OperatorBudgets::None) => budgets.has_idle(&pod.key.namespace),
             derived => derived.is_some(),
         };
@@ -84,7 +85,8 @@ pub(super) fn add_findings(
         findings.add(without_budget(&bare));
     }
 
-    // `quorate fix` asks about one database, and also gets the step that creates its budget.
+    // If the audit focuses on one database, as for `quorate fix`, also add a finding with the step
+    // that creates the missing budget of that database.
     let Some(focus) = &findings.focus else { return };
     let is_asked = |database: String| *focus == database || focus.starts_with(&(database + "/"));
     bare.retain(|group| is_asked(group.key.database()));

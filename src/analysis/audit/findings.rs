@@ -23,8 +23,8 @@ use crate::placement::{
 use crate::snapshot::{NodeSet, View};
 use crate::steps::{Command, Step};
 
-/// The host with the most primaries is reported if it has at least this many, and also at least
-/// twice its even share.
+/// The fewest primaries on one host for which the audit reports that primaries are piled up. The
+/// host must also have at least twice as many as an even spread would give it.
 const PRIMARIES_MIN: u32 = 3;
 
 /// The most groups for which an audit without a `focus` searches for moves. The search is slow,
@@ -44,7 +44,7 @@ pub(super) struct Findings<'a> {
     found: Vec<Finding>,
 }
 
-/// A domain whose loss stops a group even when it has all its voters.
+/// A failure domain whose loss would stop a group even if all its voting members were healthy.
 struct Deadly<'a> {
     stop: Stop<'a>,
     level: &'a LevelDomains,
@@ -122,9 +122,10 @@ impl<'a> Findings<'a> {
         }
     }
 
-    /// Adds a finding about the domains in `stops`, whose failure stops a group. If that is certain
-    /// for any of them, the text gets the prefix "the database stops". Otherwise, it gets "the
-    /// database may stop", and the finding becomes `Incomplete` with a lower severity.
+    /// Completes and adds `finding`, which is about the failure domains in `stops`. If the failure
+    /// of any of them is certain to stop the group, the text gets the prefix "the database stops".
+    /// Otherwise, it gets "the database may stop", and the finding becomes `Incomplete`, with a
+    /// medium or low severity.
     fn add_stops(&mut self, group: &GroupStanding<'_>, stops: &[Stop<'_>], mut finding: Finding) {
         finding.domains = stops.iter().map(|stop| stop.domain.clone()).collect();
         finding.takes_quorum = stops.iter().any(|stop| stop.is_certain);
@@ -135,8 +136,8 @@ impl<'a> Findings<'a> {
             finding.severity =
                 if group.is_stateless_guess() { Severity::Low } else { Severity::Medium };
         }
-        // Drop an uncertain finding about a Ceph whose quorum rule cannot be derived from its
-        // pools, because the advice would rest on a rule that it may not have.
+        // Drop an uncertain finding about Ceph's OSDs if their quorum rule cannot be derived from
+        // the settings of the pools. The advice could be wrong for the real rule.
         if finding.takes_quorum || group.pods.why_without_rule().is_none() {
             self.add(finding);
         }
@@ -391,9 +392,9 @@ impl<'a> Findings<'a> {
         }
         let remedy =
             Separation { remedies: &self.remedies, replay: &self.replay, group, level }.remedy();
-        // If only some of the pods count for this requirement, and the database has not confirmed
-        // which, it may be enough to reconfigure the database. So the advice for that comes before
-        // the moves.
+        // If the group is only some of its StatefulSet's pods, and the database has not confirmed
+        // which ones, reconfiguring the database may be enough. So put the advice to reconfigure it
+        // before the steps that move members.
         let terms = &group.definition.terms;
         let is_guess = terms.subset.is_some() && !terms.is_answered;
         let Some(advice) = terms.advice.filter(|_| is_guess) else { return remedy };

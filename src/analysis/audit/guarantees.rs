@@ -196,8 +196,8 @@ fn most_in_a_domain(
         let mut terms = terms.iter().filter(|term| term.topology_key == level.key);
         terms.any(|term| term.selector.matches(&classes[other].member.pod.labels))
     };
-    // Counts the most members that a domain can have if it has a member of `class`. `there` lists
-    // the classes that can run in that domain.
+    // Returns the most members that required anti-affinity allows in a domain that has a member of
+    // `class`. `there` lists the classes of members that can run in that domain.
     let beside = |class: usize, there: &[usize]| {
         let others =
             there.iter().filter(|other| !avoids(class, **other) && !avoids(**other, class));

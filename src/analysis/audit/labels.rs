@@ -69,8 +69,9 @@ pub(super) fn for_template(
             definition.cluster.iter().chain(&definition.parts).chain(demanded).collect();
         labels.retain(|key, _| keys.contains(&key));
     }
-    // A part that is configured in its own object shares no template with other parts, so the label
-    // that names this object needs no per-pod value.
+    // If a part of the database, such as a node pool, is configured in its own object, it has its
+    // own pod template. The selector can then use a fixed value for the label that names that
+    // object, so leave that label out of `own_keys`.
     let object = definition.remedy.of(&member.pod.labels).object.as_ref();
     let own = object.and_then(|object| object.name.as_ref());
     let parts =
@@ -104,16 +105,18 @@ fn lasts(
         return true;
     }
     match template {
-        // A label named exactly `role` in the template of a standalone StatefulSet is not a state.
-        // It distinguishes these pods from those of another StatefulSet.
+        // Labels that look like a changing state are left out, except `role` in the template of a
+        // StatefulSet without an owner. There, it is a fixed label that distinguishes these pods
+        // from those of another StatefulSet.
         Some(_) => !ends(&STATES) || name == "role" && snapshot.groups().owners(pod).len() == 1,
         None if is_named(definition, pod) => key.starts_with(RECOMMENDED),
         None => !ends(&STATES) && !SWITCHES.contains(&&**value),
     }
 }
 
-/// Whether the pod has the label from which the definition reads the name of the database. It may
-/// not, because another release of the operator can use other label keys than the preset.
+/// Whether the pod has the label that, according to `definition`, holds the name of its database.
+/// The label can be missing if the operator's release uses other label keys than the preset
+/// expects.
 fn is_named(definition: &Definition, pod: &PodInfo) -> bool {
     definition.cluster.as_ref().is_some_and(|cluster| pod.labels.contains_key(cluster))
 }

@@ -18,8 +18,8 @@ use crate::placement::{
 };
 use crate::snapshot::{Domain, NodeSet};
 
-/// Only the first this many declared domains are checked in pairs. That makes about a thousand
-/// pairs, each of which costs a pass over all hosts.
+/// The most declared failure domains whose failures are also checked in pairs. 45 domains make
+/// about a thousand pairs, and each pair costs a pass over all hosts.
 const PAIRED_DOMAINS_MAX: usize = 45;
 
 /// The most valid names that an error about an unknown name lists.
@@ -197,9 +197,9 @@ fn note_failover(
 }
 
 /// Returns the kind of outage that the clients of `group` see if these hosts fail. `short` is the
-/// group that then lacks members: `group` itself, or one that it depends on. A milder kind than
-/// `Stops`, such as a wait for a promotion or a new pooler, applies only if `short` is `group`, and
-/// the rest of the database survives.
+/// group that then lacks members: `group` itself, or one that it depends on. The result is `Stops`
+/// if `short` is another group, or if the failure stops another part of the database. Otherwise, it
+/// is the group's own kind, which can be milder, such as a wait for a promotion.
 fn outage(
     group: &GroupStanding<'_>,
     short: &GroupStanding<'_>,
@@ -221,9 +221,11 @@ fn outage(
 /// `lost`. `loses_members` is whether these failures take any member of the group.
 fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
     match gap {
-        // The members that these gaps are about are already counted as lost.
+        // These gaps are about members that the audit already counts as lost, so the real outcome
+        // cannot be worse.
         Gap::Nodes(_) | Gap::NewMembers(_) => false,
-        // With these gaps, the real database is at least as tolerant as the assumed rule.
+        // With these gaps, the quorum rule is assumed, but the real database can lose at least as
+        // many members as that rule says.
         Gap::Quorum | Gap::Release => false,
         Gap::DataLocation | Gap::Dependency(_) | Gap::Overlay | Gap::Provisioner(_) => true,
         Gap::NoPrimary | Gap::NoExampleNode | Gap::ScaledToZero(_) => true,

@@ -32,7 +32,7 @@ pub fn missing_volume(view: &View<'_>, pod: &PodInfo, nodes: &NodeSet) -> Option
 /// is just one.
 pub fn data_loss(view: &View<'_>, pod: &PodInfo, other: Option<&Member>) -> Option<String> {
     let volumes = view.volumes().shown();
-    // A dump may lack the claim or the volume. It could then have data.
+    // If the claim or its volume is missing from the input, assume that deleting it destroys data.
     let has_data = |claim: Option<&ClaimInfo>| {
         let volume = claim.map(|claim| volumes.volume(&claim.volume));
         let is_unbound = claim.is_some_and(|claim| claim.volume.is_empty());

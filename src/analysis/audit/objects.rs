@@ -113,9 +113,9 @@ impl Target {
         Some(self.kubectl("patch")?.flag("--type", "merge").flag("--patch", patch))
     }
 
-    /// Whether this field is set in the custom resource. Quorate stores only fields that contain
-    /// numbers or switches, so others seem unset. Spread constraints and weighted affinity terms do
-    /// contain numbers.
+    /// Whether this field is set in the target custom resource. Quorate stores only fields that
+    /// contain a number or a boolean, so this returns false for all others. It does work for spread
+    /// constraints and weighted affinity terms, which contain numbers.
     pub(super) fn has_field(&self, snapshot: &Snapshot, field: &str) -> bool {
         let Self::Object { namespace, group, kind, name, .. } = self else { return false };
         let key = PodKey::new(namespace.clone(), name.clone());

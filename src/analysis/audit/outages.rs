@@ -55,9 +55,9 @@ pub(super) fn finding(
     Some(Finding {
         text: format!("{}: {meaning}", facts.join("; ")),
         remedy: Remedy::from(steps),
-        // If a member is missing, also check `placement`, in which all placed members are healthy.
-        // Otherwise, a further crash that stops the database would clear `takes_quorum`, and a CI
-        // job that has failed so far would pass.
+        // If a member is missing, also judge the risk as if all members on nodes were healthy
+        // (`placement`). Otherwise, one more crash that stops the database would set `takes_quorum`
+        // to false, and a CI check would pass just when things get worse.
         takes_quorum: (!is_stopped && is_at_risk(group))
             || (is_short && group.established.is_none() && is_at_risk(placement)),
         ..Finding::about(group, severity, kind)
@@ -82,8 +82,9 @@ fn consequence(group: &GroupStanding<'_>, domains: &FailureDomains) -> (Severity
     } else if group.gaps.contains(&Gap::NoPrimary) {
         (Severity::High, "the database needs a failover".to_owned())
     } else if group.tolerance == 0 {
-        // If no single domain is to blame, as with only one host, no other placement helps. So the
-        // severity is lower.
+        // The group can lose no further member. That is critical only if the audit can name a
+        // failure domain that would stop it. If it cannot, as in a cluster with one host, no other
+        // placement would help.
         let severity = if lost_by.is_empty() { Severity::Medium } else { Severity::Critical };
         (severity, format!("the database {stop} if one more is lost"))
     } else if lost_by.is_empty() {

@@ -23,7 +23,8 @@ pub struct PendingMember<'a> {
 }
 
 impl<'a> PendingMember<'a> {
-    /// Returns None unless the pod is a voting member whose database has other members on nodes.
+    /// Looks up the database of a pending pod. Returns None unless the pod is a voting member, and
+    /// other members of its database have nodes.
     pub fn of(view: &'a View<'a>, presets: &'a [Preset], pod: &PodInfo) -> Option<Self> {
         let membership = view.memberships(pod).into_iter().find(|one| one.voter)?;
         let domains = FailureDomains::of(view, &Topology::default());
@@ -33,8 +34,9 @@ impl<'a> PendingMember<'a> {
         Some(Self { view, remedies, group, member })
     }
 
-    /// Returns the steps that give the member a new volume, or the advice for what forbids that.
-    /// Unlike `replacement`, it does not check which node the member then gets.
+    /// Returns the steps that give the member a new volume. If replacing its volume is not allowed,
+    /// returns advice on that obstacle instead. Unlike `replacement`, this method does not check
+    /// which node the member then gets.
     pub fn replace(&self) -> Remedy {
         let procedure = self.procedure();
         match &procedure.grant {

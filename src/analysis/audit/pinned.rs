@@ -18,7 +18,7 @@ pub(super) fn pinned<'a>(
     here.copied().filter(|member| is_pinned(view, &member.pod, &outside)).collect()
 }
 
-/// The nodes of other domains on which the members can run.
+/// Returns the nodes outside `domain` that are eligible for the group's members.
 pub(super) fn outside(group: &GroupStanding<'_>, level: &LevelDomains, domain: Domain) -> NodeSet {
     let mut inside = NodeSet::default();
     level.column.add_nodes(domain, &mut inside);

@@ -9,8 +9,8 @@ use crate::model::Str;
 use crate::placement::{GroupStanding, HOST, LevelDomains};
 use crate::steps::{Action, Command, Step};
 
-/// The name of the operator's field that ties a rack to node labels. No standard label marks a set
-/// of hosts, so users have to add one.
+/// The name of the operator's field that ties one of the database's racks to nodes with certain
+/// labels. Kubernetes has no standard label for a set of hosts, so users have to add their own.
 const NODE_LABELS: &str = "nodeAffinityLabels";
 /// The key of the node label that users are advised to add for each rack.
 const RACK: &str = "rack";

@@ -23,7 +23,8 @@ pub struct Remedy {
     /// For each step after the first, the index in `commands` at which its commands start.
     #[serde(skip)]
     pub starts: Vec<usize>,
-    /// The new values, if they are known. `quorate fix` makes a patch of them.
+    /// The fields that the remedy changes, with their new values, if those are known. `quorate fix`
+    /// turns them into a patch.
     #[serde(skip)]
     pub change: Option<FieldChange>,
 }
@@ -46,10 +47,10 @@ impl Remedy {
         self.with_steps(steps)
     }
 
-    /// Returns this remedy with `patch`, a JSON Patch that the API server has checked, as the
-    /// command of its last patching step. That is the step which `self.change` describes. The
-    /// remedy stays unchanged if it has no `change` or no such step, if a manual step follows that
-    /// step, or if `patch` is empty.
+    /// Replaces the command of the last patching step, which `self.change` describes, with a
+    /// `kubectl patch` that applies `patch`. `patch` is a JSON Patch that the API server has
+    /// checked. The remedy is returned unchanged if it has no `change` or no patching step, if a
+    /// manual step follows that step, or if `patch` is empty.
     pub(crate) fn with_patch(self, patch: &[Operation]) -> Self {
         let is_last =
             |step: &&mut Step| step.is_manual() || matches!(step.action, Action::Patch { .. });

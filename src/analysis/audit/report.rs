@@ -95,7 +95,7 @@ pub enum Severity {
     /// For example, a drain is blocked, or maintenance or a further failure could stop a database.
     Medium,
     Low,
-    /// Good to know.
+    /// The finding is only for information.
     Info,
 }
 
@@ -175,9 +175,9 @@ pub struct GroupReport {
     pub rule_is_guess: bool,
     /// The reason why this quorum rule applies to the group.
     pub rule_reason: Str,
-    /// What `can_lose` and the member counts in `levels` count. It is voters, unless the database
-    /// keeps the copies of its data in different racks or on different hosts. Then it is racks or
-    /// hosts.
+    /// The unit of `can_lose` and of the member counts in `levels`. It is usually voters. It is
+    /// racks or hosts if the database keeps the copies of its data in different racks or on
+    /// different hosts.
     pub unit: &'static str,
     /// How many racks the database is configured with, if any.
     pub racks: Option<u32>,
@@ -228,12 +228,15 @@ pub struct DomainMembersReport {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Spread {
-    /// Required rules, of the pods or of a policy, allow no other placement.
+    /// Required rules, in the pod specs or in a policy, forbid every placement in which one domain
+    /// has more members than the group can lose.
     Guaranteed,
-    /// The pods name Quorate as their scheduler, which spreads them while there is room.
+    /// No required rule ensures a safe spread, but the pods name Quorate as their scheduler, and
+    /// Quorate spreads them as long as there is room.
     Scheduler,
-    /// The rules also allow a placement in which the failure of one domain stops the database, or a
-    /// patch or a variable may change the rules.
+    /// A safe spread is not guaranteed. Either the scheduling rules permit a placement in which one
+    /// domain's failure stops the database, or an overlay's patch or a variable may still change
+    /// the manifests.
     Allowed,
 }
 
@@ -242,7 +245,7 @@ pub enum Spread {
 #[serde(rename_all = "camelCase")]
 pub struct HostPairs {
     pub count: usize,
-    /// The first pairs, at most `PAIRS_SHOWN_MAX`.
+    /// The names of the hosts in each pair. Only the first `PAIRS_SHOWN_MAX` pairs are listed.
     pub pairs: Vec<[Str; 2]>,
 }
 
@@ -269,7 +272,7 @@ pub struct ClusterLevel {
 pub struct DomainReport {
     /// How many hosts go down if this domain fails.
     pub hosts: usize,
-    /// How many groups lose their quorum.
+    /// How many groups lose their quorum if this domain fails.
     pub groups: usize,
 }
 
@@ -333,12 +336,12 @@ pub struct LostGroup {
     /// How many members would still work. `needed` is how many the group needs to serve.
     pub left: u32,
     pub needed: u32,
-    /// What the numbers count: `member`, `rack` or `host`.
+    /// The unit of the counts in this struct: `member`, `rack` or `host`.
     #[serde(skip)]
     pub unit: &'static str,
     pub outage: Outage,
-    /// Set if this group stops because a group that it depends on lacks members. It names that
-    /// group, and the numbers above are then about that group.
+    /// If this group stops because a group that it depends on lacks members, the name of that other
+    /// group. The counts in this struct then describe the other group.
     pub dependency: Option<String>,
 }
 

@@ -51,9 +51,9 @@ impl Remedies<'_> {
         let policy = format!("add a PlacementPolicy with mode: Required for {level}");
         let ours = format!("set schedulerName: {OURS} and {policy}");
         let is_ours = spread.get(level) == Some(&Spread::Scheduler);
-        // A scheduling rule needs labels that select the members, so no rule is possible if the
-        // group is only some pods of a StatefulSet. `subset` is 0 if a policy selects these pods by
-        // labels, and then a rule is possible.
+        // Advise a scheduling rule only if labels can select the members. They cannot if the group
+        // is only some pods of a StatefulSet, unless a policy picks those pods by labels (`subset`
+        // is then 0).
         let has_rule = !is_ours && group.definition.terms.subset.is_none_or(|named| named == 0);
         let remedy = match has_rule {
             true => self.required_rule(group, level),
@@ -172,9 +172,9 @@ impl Remedies<'_> {
         })
     }
 
-    /// Whether the operator's `switch` for separate hosts would work for this group. The pods must
-    /// still have the operator's default affinity, and it must select all members and no other
-    /// pods.
+    /// Whether the operator's option for one member per host (`switch`) would work for this group.
+    /// It works only if the pods still have the operator's default affinity, and that affinity
+    /// selects all members and no other pods.
     fn obeys(&self, group: &GroupStanding<'_>, member: &Member, switch: &HostSwitch) -> bool {
         let terms = &member.pod.template.terms;
         let Some(weight) = switch.weight else {

@@ -24,8 +24,8 @@ pub(super) const STATEFUL_SET_APART: &str = "spec.template.spec.affinity.podAnti
 /// A change of the members' pod template.
 pub(super) struct RuleChange {
     pub remedy: Remedy,
-    /// Whether a member stays pending rather than break the rule. A correction always counts as
-    /// hard, even if the corrected rule is only preferred.
+    /// Whether the rule is required, so that a member stays pending rather than break it. This is
+    /// always true if `is_correction` is, even if the corrected rule is only preferred.
     pub is_hard: bool,
     /// Whether the change corrects a rule that the user has written, instead of adding a new one.
     pub is_correction: bool,
@@ -227,7 +227,8 @@ impl Remedies<'_> {
             value => chart.note(Some(&format!("{}: {value}", spread.field))),
         };
         let field = &chart.field(&spread.field, STATEFUL_SET_SPREAD);
-        // A value of a chart can have another form than the field of the object.
+        // If the preset describes a Helm value, its format may not fit the StatefulSet's own field.
+        // Use the plain Kubernetes format in that case.
         let of_object = Setting::plain(field.clone());
         let spread = if *field == spread.field { spread } else { &of_object };
         let word = words::level(level);

@@ -56,8 +56,9 @@ impl<'s> Separation<'s, '_> {
         }
 
         let rules = self.remedies.rules(self.group, &self.level.key, first);
-        // A rule is enough if the restarts that it causes improve the placement. The member must
-        // also be free to move, because such restarts bypass PodDisruptionBudgets.
+        // A scheduling rule needs no extra moves if the restarts that it causes improve the
+        // placement. Those restarts bypass PodDisruptionBudgets, so also check that the first
+        // member may be moved now.
         let is_enough = |rule: &&RuleChange| {
             self.replay.may_move_today(&first.pod, false).is_ok()
                 && self.replay.run(&start, &rule.remedy.steps).is_ok_and(|end| self.helps(&end))
@@ -105,9 +106,9 @@ impl<'s> Separation<'s, '_> {
         let rule = self.rack_rule(end, first).or_else(|| rules.into_iter().find(holds));
         let Some(RuleChange { remedy, is_hard, .. }) = rule else { return steps.into() };
 
-        // If a person has to make some moves, the rule may have to be manual too: a hard rule would
-        // leave an unmoved member pending, and no command can check pods whose new names are
-        // unknown.
+        // Add the rule automatically only if all moves are automatic, or if the rule is soft and
+        // the moved pods keep their names. A hard rule would leave a member pending if a person has
+        // not moved it yet, and no command can check pods whose new names are unknown.
         if is_automatic || (!is_hard && moves.iter().all(Procedure::keeps_name)) {
             return self.with_rule(steps, remedy);
         }

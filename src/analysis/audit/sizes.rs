@@ -90,8 +90,8 @@ impl Remedies<'_> {
             _ if spread < size => format!("{spread} copies need"),
             UnitKind::Voters => format!("{size} members need"),
             UnitKind::Racks => format!("{size} racks need"),
-            // Do not name a number of copies, because the database's coordinators may need more
-            // hosts.
+            // Do not say "N copies need" here, because the database may need more hosts for its
+            // coordinators than for the copies of its data.
             UnitKind::Hosts => "the database needs".to_owned(),
         };
         let domains_needed = words::levels(level, needed);
@@ -187,8 +187,8 @@ impl Remedies<'_> {
         }
         let others = budget.pods().saturating_sub(1);
         let (field, value) = if budget.is_uncountable() || budget.lacks_replicas {
-            // With a number in `minAvailable`, Kubernetes does not need the replica count of the
-            // pods' owner.
+            // Advise an integer `minAvailable`, because Kubernetes can evaluate it without knowing
+            // the replica count of the pods' owner.
             ("minAvailable", others)
         } else {
             ("maxUnavailable", 1)
@@ -218,8 +218,8 @@ impl Remedies<'_> {
         let GroupObject { fields, target, .. } = self.object(group);
         let more = (group.size == 1).then(|| self.tolerate(group));
         let Some(owned) = &fields.budget else {
-            // As far as the preset shows, no operator manages this budget. Adding members would
-            // then not change the budget, so it must be edited.
+            // The preset names no operator that manages this budget, so adding members would not
+            // update the budget. Advise the user to edit the budget itself.
             let Some(more) = more else { return own() };
             return own().reworded(|text| {
                 format!(

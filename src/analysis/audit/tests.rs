@@ -31,7 +31,7 @@ fn preset() -> Preset {
     Preset::parse("ledger-operator", PRESET).unwrap()
 }
 
-/// Nodes by name, zone and rack.
+/// Builds a node for each tuple of name, zone and rack.
 fn nodes(places: &[(&str, &str, &str)]) -> Vec<api::Node> {
     let built = places
         .iter()
@@ -39,7 +39,7 @@ fn nodes(places: &[(&str, &str, &str)]) -> Vec<api::Node> {
     built.collect()
 }
 
-/// A StatefulSet's pods on these nodes.
+/// Builds the pods of the StatefulSet `books`, one on each of these nodes.
 fn ledger(hosts: &[&str]) -> Vec<Pod> {
     let pods = hosts.iter().enumerate().map(|(ordinal, host)| {
         let labels = [("app", "ledger"), ("ledger/cluster", "books")];
@@ -169,7 +169,7 @@ fn what_no_placement_could_fix_is_as_bad_and_lists_the_sizes_that_would_do() {
     );
     assert_eq!(found, [expected]);
     assert!(report.is_any_lost_by_one_domain());
-    // Four members on three zones: three or five would do.
+    // Four members cannot be spread safely over three zones, but three or five members can.
     let report = self::report(&cluster(six_nodes(), ledger(&["a1", "b1", "c1", "c2"])));
     let found = told(&report, FindingKind::Infeasible);
     let remedy = "add nodes in 1 more zone (4 members need 4 zones), or run 3 or 5 members \
@@ -241,7 +241,7 @@ fn a_group_that_tolerates_nothing_is_low_and_does_not_count() {
     assert!(!report.is_any_lost_by_one_domain());
 }
 
-/// A budget over pods with these labels.
+/// Builds a PodDisruptionBudget that selects `labels`. `spec` and `labels` are JSON fragments.
 fn budget(name: &str, spec: &str, labels: &str) -> PodDisruptionBudget {
     let text = format!(
         "{{\"metadata\": {{\"name\": \"{name}\", \"namespace\": \"default\"}}, \"spec\": \
@@ -296,7 +296,8 @@ fn a_budget_blocks_a_drain_if_it_allows_nothing_or_is_one_of_two() {
         assert!(last.contains(because), "{last}");
     };
     let one = "\"maxUnavailable\": 1";
-    // The first of two members on b1 starts on another node before the second one leaves.
+    // A budget that allows one eviction blocks no drain. Node b1 has two members, but the first
+    // starts on another node before the second is evicted.
     check(&[(one, LEDGER)], &[], "");
     let all = "\"minAvailable\": \"100%\"";
     let because = "PodDisruptionBudget p0 allows no eviction of books-1 and books-2";

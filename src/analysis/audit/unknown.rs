@@ -15,7 +15,7 @@ use crate::snapshot::View;
 #[serde(rename_all = "camelCase")]
 pub struct Unknown {
     pub pods: usize,
-    /// Their names, by namespace.
+    /// The names of the pods with claims that belong to no known database, by namespace.
     pub namespaces: BTreeMap<Str, BTreeSet<Str>>,
 }
 

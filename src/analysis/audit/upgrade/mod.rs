@@ -29,11 +29,12 @@ use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
 
 /// How many orders of the nodes are simulated by default. Four nodes can be ordered in 24 ways.
 const ORDERS_MIN: u64 = 24;
-/// How many orders are simulated if pods have lacked room but no drain has hung yet. Chance then
-/// decides which pod stays pending, so more orders are needed to find a hang.
+/// How many node orders are simulated if evicted pods have found no room, but no drain has been
+/// blocked yet. Which pod stays pending is then a matter of chance, so it takes more orders to find
+/// one that blocks a drain.
 const ORDERS_MAX: u64 = 128;
-/// No further order is simulated once this many pods have been copied or scheduled. That much work
-/// takes a few seconds.
+/// Limits the work of an upgrade forecast to a few seconds: no further node order is simulated once
+/// this many pods have been copied or scheduled in total.
 const WORK_MAX: usize = 30_000;
 
 /// The upgrade that a user asks about.

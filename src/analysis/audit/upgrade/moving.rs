@@ -58,8 +58,8 @@ impl<'a> Rollout<'a> {
         }
     }
 
-    /// Schedules the pods that have no node. Quorate's pods with claims go first, because Quorate
-    /// reserves their old room for them.
+    /// Schedules the pods that have no node. Pods that Quorate schedules and that have
+    /// PersistentVolumeClaims go first, because Quorate reserves room for them on their old nodes.
     pub(super) fn settle(&mut self, report: &mut UpgradeReport) {
         if self.absent.is_empty() {
             return;
@@ -98,9 +98,9 @@ impl<'a> Rollout<'a> {
         }
     }
 
-    /// Stores the replacement of the pod `key` on `node`, with these labels. If `node` is empty,
-    /// the replacement is pending. Otherwise, it gets the status from before the upgrade, if the
-    /// pod had a node then.
+    /// Adds the replacement of the pod `key` to the simulated cluster, on `node` and with these
+    /// labels. An empty `node` makes it pending. Otherwise, it inherits the status that the old pod
+    /// had before the upgrade, if that pod had a node.
     fn write(&mut self, key: &PodKey, labels: &Labels, node: &str) {
         let controllers = self.today.controllers;
         let Some((old, mut new)) = controllers.declared(key).zip(controllers.next_pod(key)) else {

@@ -101,8 +101,9 @@ impl UpgradeReport {
         self.obstacles.iter().any(|it| it.kind.is_of_drain() == is_of_drain && it.object == object)
     }
 
-    /// Adds an obstacle, unless the same object already has one of this sort (blocking a drain, or
-    /// harming a database). Later obstacles usually follow from the first.
+    /// Records an obstacle, with the `order` of drains that leads to it. Each object keeps only its
+    /// first obstacle that blocks a drain and its first that harms a database, because later ones
+    /// usually follow from the first.
     pub(super) fn add(&mut self, obstacle: Obstacle, order: &[Str]) {
         if !self.has(obstacle.kind.is_of_drain(), &obstacle.object) {
             self.obstacles.push(Obstacle { order: order.to_vec(), ..obstacle });
