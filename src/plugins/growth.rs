@@ -126,8 +126,8 @@ impl<'a> Growth<'a> {
             && (self.has_pool(zone, |scaling| scaling.is_empty) || self.has_karpenter_in(zone))
     }
 
-    /// Returns the wait that is recorded on the pod, but only if the snapshot shows no autoscaler.
-    /// The record is then the only information about what an autoscaler can add.
+    /// Returns the record of the pod's wait for a safer place, but only if the snapshot shows no
+    /// autoscaler. That record is then the only information about what an autoscaler can add.
     fn stored_wait(&self) -> Option<&WaitRecord> {
         self.pod
             .template

@@ -5,8 +5,8 @@ use crate::api::node_pool::{NODES, NodePool, POOL_LABEL, has_label, is_zone_labe
 use crate::model::{CPU, Labels, MEMORY, NodeSelectorRequirement, Str, Taint};
 use crate::snapshot::{PodInfo, View};
 
-/// The labels that Kubernetes, Karpenter and cloud providers set have one of these words in the
-/// prefix of their key.
+/// A node label is assumed to be set by Kubernetes, Karpenter or a cloud provider if the prefix of
+/// its key contains one of these words.
 const KNOWN_DOMAINS: [&str; 5] = ["kubernetes", "k8s", "karpenter", "amazonaws", "google"];
 /// Labels with these prefixes are set by administrators, even if they match `KNOWN_DOMAINS`.
 const CUSTOM_DOMAINS: [&str; 2] = ["node-role.", "node-restriction."];
@@ -28,7 +28,8 @@ impl NewNode<'_> {
         self.is_zone_allowed() && self.takes_in_any_zone(pod, view)
     }
 
-    /// Like `takes`, but assumes that a pool that names no zone is in this zone, unless the pool
+    /// Whether the pool may be able to add a node in `self.zone` that accepts the pod. Unlike
+    /// `takes`, this assumes that a pool that names no zone is in `self.zone`, unless the pool
     /// belongs to Karpenter.
     pub(super) fn may_take(&self, pod: &PodInfo, view: &View<'_>) -> bool {
         let is_unnamed = !self.pool.is_of_karpenter && self.pool.zones.is_empty();

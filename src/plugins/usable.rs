@@ -129,8 +129,8 @@ pub(super) fn expected_zones_like(pod: &PodInfo, view: &View<'_>, model: &Labels
                 && !has_untolerated_taint(&lasting.cloned().collect::<Vec<_>>(), &pod.spec)
         })
     };
-    // A StorageClass only says that a zone exists. If the zone has nodes or pools, one of the pools
-    // must be able to add a node that accepts the pod.
+    // A StorageClass only says that a zone exists. So a zone without nodes and node pools is
+    // assumed to get a node. Any other zone needs a pool that can add a node that accepts the pod.
     let may_get_node = |zone: &Str| {
         let mut nodes =
             pools.iter().map(|(pool_name, pool)| NewNode { pool_name, pool, zone, model });

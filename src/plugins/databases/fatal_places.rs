@@ -86,10 +86,10 @@ impl<'a> FatalPlaces<'a> {
         worse
     }
 
-    /// Whether the member could end up in a worse place than its node `own` if it may go to any
-    /// node in `reach`. The other members near these nodes are counted as if they shared one
-    /// domain, because Karpenter can replace several nodes by one. A level is safe if the member's
-    /// own required anti-affinity covers it, because autoscalers respect that.
+    /// Whether moving the member from its node `own` to some node in `reach` could make its
+    /// database less safe. All domains that have a node in `reach` are treated as a single domain,
+    /// because Karpenter can replace several nodes by one. A level is ignored if the member's own
+    /// required anti-affinity covers it, because autoscalers respect that.
     pub(crate) fn are_within(&self, reach: &NodeSet, own: NodeIndex) -> bool {
         let terms = &self.pod.template.terms.required_anti_affinity;
         let keeps_apart = |level: &LevelDomains| {
@@ -113,9 +113,10 @@ impl<'a> FatalPlaces<'a> {
         self.groups.iter().flat_map(|group| group.limits(group.units.tolerance))
     }
 
-    /// Returns the limits that the member must satisfy if it moves away from `node`: those that
-    /// `node` satisfies, and always the fatal limit per host. Moving from one crowded host to
-    /// another would only concentrate the members.
+    /// Returns the limits that the member must satisfy if it moves away from `node`: every limit
+    /// that it satisfies on `node`. Even if `node` is overfull, the new host must not get more
+    /// members than the group can lose. Moving from one overfull host to another would only
+    /// concentrate the members.
     fn kept_at(&self, node: NodeIndex) -> impl Iterator<Item = Limit<'_>> {
         let stated = self.groups.iter().filter_map(|group| Some(group.limits(group.max_members?)));
         let fatal =

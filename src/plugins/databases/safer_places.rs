@@ -77,8 +77,8 @@ pub(super) fn safer_places(
     if is_precaution && nodes.is_empty() {
         nodes = usable.iter().filter(|other| limits.prefer_for_shrinking(*other, node)).collect();
         out_of_reach = nodes.clone();
-        // Waiting is worthwhile in zones where an autoscaler can add a node, because a later member
-        // would usually need a new node there anyway.
+        // Of these nodes, only those in zones where an autoscaler can add a node are worth waiting
+        // for. A later member would usually need a new node in such a zone anyway.
         protecting = growth.in_growing_zones(&nodes);
     }
 

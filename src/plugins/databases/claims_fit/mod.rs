@@ -36,8 +36,8 @@ pub struct ClaimsFit {
 struct EnoughStorage {
     /// The nodes with too little storage for the sum of the claims.
     short: NodeSet,
-    /// The nodes that a later filter will refuse because of a `Required` level. They are no
-    /// alternative to the nodes in `short`.
+    /// The nodes that a later filter will refuse because they would break the limit of a `Required`
+    /// level. This filter ignores them when it checks whether any node has enough storage.
     refused_later: NodeSet,
 }
 
@@ -65,7 +65,8 @@ impl SetPlugin for ClaimsFit {
         Prepared::filter(EnoughStorage { short, refused_later })
     }
 
-    /// The filter never refuses the last node, so no pod waits because of it.
+    /// Never requeues a pod. This filter always leaves at least one node, so no pod is pending
+    /// because of it.
     fn hint(&self, _: &PodInfo, _: &ClusterEvent<'_>) -> Hint {
         Hint::Skip
     }
@@ -75,8 +76,9 @@ impl Filter for EnoughStorage {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let mut open = nodes.clone();
         open.difference_with(&self.refused_later);
-        // Refuse the nodes with too little storage only if another node remains. Some drivers
-        // publish only their largest disk, so the volumes may fit there after all.
+        // Refuse the nodes with too little storage only if another node remains. Some CSI drivers
+        // publish only the size of their largest disk, so the volumes may still fit on a node that
+        // seems too small.
         if !open.is_subset(&self.short) {
             let refused: NodeSet = self.short.intersection(nodes).collect();
             refusals.refuse_set(&refused, Status::unschedulable(REASON));

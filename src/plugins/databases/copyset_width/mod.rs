@@ -70,7 +70,8 @@ impl CopysetWidth {
     }
 }
 
-/// Counts the pairs of hosts that would newly share a group.
+/// Scores a node by how many pairs of hosts would share a database for the first time if the pod
+/// went there.
 struct NewPairs<'a> {
     view: &'a View<'a>,
     /// The hosts of the other members.
@@ -102,7 +103,8 @@ impl SetPlugin for CopysetWidth {
         let group = view.group(&membership.key);
         let others = group.members.values().filter(|member| member.pod.uid != pod.uid);
         let hosts: BTreeSet<NodeIndex> = others.map(|member| member.node).collect();
-        // A large group shares hosts with nearly all others, so its pairs are not counted.
+        // Skip a pod that is the first of its group to be placed, or whose group is large. A large
+        // group shares hosts with nearly all other groups, so its pairs are not counted.
         if hosts.is_empty() || group.members.len() >= SHARING_MAX {
             return Prepared::Skip;
         }
@@ -124,7 +126,8 @@ impl SetPlugin for CopysetWidth {
 
 impl<'a> ScatterWidth<'a> {
     fn of_average_host(width: u32, pod: &PodInfo, view: &View<'a>) -> Self {
-        // Databases mostly run out of memory, so that is the measure of a host.
+        // Measure the size of a host by its memory, because databases usually run out of memory
+        // first.
         let sizes = view.columns().allocatable(ResourceId::MEMORY);
         let usable = eligible_nodes(pod, view);
         let of_all: i128 = sizes.iter().map(|size| i128::from(*size)).sum();

@@ -21,7 +21,8 @@ fn a_host_that_shares_a_group_already_is_better_than_a_new_one() {
         [member("x-0", "x").on("a"), member("x-1", "x").on("b"), member("y-0", "y").on("a")],
     );
     snapshot.set_catalogue(Some(Catalogue::default()));
-    // The other member's own host adds no pair either. Avoiding that host is QuorumSpread's job.
+    // Placing the pod on the other member's host creates no new pair of hosts, so that host gets no
+    // penalty. Avoiding it is QuorumSpread's job.
     let scored = score(&plugin(), member("y-1", "y"), &snapshot);
     let expected = Scored::Scores { raw: vec![0, 0, 1], normalized: vec![100, 100, 0] };
     assert_eq!(scored, expected);

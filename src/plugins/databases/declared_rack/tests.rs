@@ -84,7 +84,7 @@ fn a_rack_with_a_zone_leaves_the_others_to_racks_without_a_member() {
         snapshot.set_waiting(&pod.into());
     };
     wait(&mut snapshot, "r2");
-    // Two racks fit into three zones, even if one of them uses two.
+    // The database's two racks fit into the three zones, even if one rack spreads over two zones.
     assert!(refused(&plugin, &snapshot, member("r1-1", "r1")).is_empty());
     wait(&mut snapshot, "r3");
     assert_eq!(refused(&plugin, &snapshot, member("r1-1", "r1")), ["b0", "b1", "c0", "c1"]);

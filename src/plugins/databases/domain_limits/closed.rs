@@ -15,7 +15,8 @@ pub(super) struct ClosedDomains {
     /// Whether the limit is mandatory: the pod stays pending rather than use one of these nodes.
     pub is_required: bool,
     pub nodes: NodeSet,
-    /// The label of the level.
+    /// The key of the node label that defines the level, such as `topology.kubernetes.io/zone`, or
+    /// the text `declared domain`.
     pub level: Str,
     pub names: Vec<Str>,
     pub cause: Cause,
@@ -26,22 +27,23 @@ pub(super) struct ClosedDomains {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cause {
-    /// The domains have reached the limit.
+    /// The domains already have as many of the group's members, or racks, as the limit allows.
     Full,
-    /// The domains already have as many members as the group can lose. They may get more, because
-    /// the level has too few domains. But the other domains are filled first, because a new domain
-    /// may appear in time for the last member.
+    /// The domains are within their limit, but already have as many members as the group can lose.
+    /// The limit is higher than that because the level has too few domains. The pod still prefers
+    /// other domains, because a new domain may appear in time for the last member.
     Crowded,
     /// The domains would have too many members once the group is scaled down to this size.
     FullAfterShrinking(u32),
-    /// The domains are kept for racks that have no member yet.
+    /// The domains are reserved for those of the database's own racks that have no member yet.
     Reserved,
     /// The nodes lack the label of the level, so they could be in any domain.
     Unlabelled,
 }
 
-/// The sort key of a limit: the index of its level, where the widest level is 0. A domain that the
-/// administrator has declared sorts before the first level whose domains are no wider.
+/// The sort key that orders limits from the widest level (index 0) to the narrowest. The limit of a
+/// domain that the administrator has declared sorts just before the first level whose domains have
+/// no more nodes than the declared one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Position {
     pub level: usize,
@@ -54,8 +56,9 @@ pub(super) struct GroupOfPod {
     pub units: Units,
     /// The nodes of the other voters.
     pub hosts: NodeSet,
-    /// The label of the level whose domains the database itself uses to keep copies apart, and the
-    /// number of copies. None if it has no such level, or if `units` counts racks.
+    /// Set if the database itself keeps its copies in different domains of a level: the label key
+    /// of that level, and the number of copies. Always None if the group counts racks instead of
+    /// voters.
     pub own_level: Option<(Str, u32)>,
     /// Whether the group is declared to have one member.
     is_single: bool,
@@ -110,9 +113,9 @@ impl GroupOfPod {
 
             let members = units.by_domain(level);
             let full = self.full_at(limit, &members);
-            // If all domains are full, the best one is a domain whose failure already stops the
-            // group. So the domains that would become fatal only with this pod get a second entry,
-            // which is relaxed later than the first.
+            // If all domains are full, it is best to add the pod to one whose failure already stops
+            // the group. So list the other full domains, whose failure would stop the group only
+            // with this pod, a second time. That second entry is relaxed after the first.
             let mut becoming_fatal = Vec::new();
             if limit == units.tolerance {
                 let fatal = self.full_at(limit + 1, &members);
@@ -134,8 +137,8 @@ impl GroupOfPod {
             ];
             closed.extend(all.into_iter().filter(|domains| !domains.nodes.is_empty()));
 
-            // Avoid nodes without the level's label only if labelled nodes are safer. They are not
-            // if the level has a single known domain, or the group a single member.
+            // Avoid nodes without the level's label only if labelled nodes are safer. That requires
+            // a level with several known domains, and a group that is not a single member.
             let is_safer = level.column.len() > 1 && !self.is_single;
             let mut unlabelled = view.nodes().present().clone();
             unlabelled.difference_with(level.column.holders());

@@ -47,9 +47,9 @@ pub struct DomainLimits {
     without_driver: NodeSet,
 }
 
-/// A filter that computes the limits lazily. Before each binding, the filters run again on the
-/// chosen node alone. Only a `Required` limit can refuse the only node, so without such a limit
-/// that run computes nothing.
+/// A filter that enforces the domain limits, and computes them only when needed. Before each
+/// binding, the filters run again on the chosen node alone. Only a `Required` limit can refuse the
+/// only node, so without such a limit that run computes nothing.
 struct LimitFilter<F> {
     limits: LazyCell<DomainLimits, F>,
     has_required_level: bool,
@@ -297,7 +297,8 @@ impl<F: FnOnce() -> DomainLimits> Filter for LimitFilter<F> {
     }
 }
 
-/// Whether the `closed` sets that contain `node` are a strict subset of those that contain `other`.
+/// Whether `node` breaks only limits in `closed` that `other` breaks too, and `other` breaks at
+/// least one more.
 fn breaks_fewer<'a>(
     closed: impl Iterator<Item = &'a NodeSet> + Clone,
     node: NodeIndex,
@@ -327,12 +328,12 @@ fn let_return_to_volume(levels: &mut [ClosedDomains], pod: &PodInfo, view: &View
     }
 }
 
-/// Returns the limits in `kept` plus `unlabelled`, which refuses the nodes that lack a level's
-/// label. Returns None if that would leave the pod no node, or force it onto the host of another
-/// member although `kept` alone does not.
+/// Tries to add the limit `unlabelled`, which refuses the nodes that lack a level's label, to the
+/// limits in `kept`. Returns the combined limits. Returns None if they would leave the pod no node,
+/// or force it onto the host of another member although `kept` alone does not.
 ///
-/// To make room for `unlabelled`, only limits of the same level are dropped. So a missing rack
-/// label never puts too many members into a zone.
+/// If no node remains, optional limits of the same level may be dropped, but none of another level.
+/// So a missing rack label never puts too many members into a zone.
 fn avoiding<'a>(
     unlabelled: &'a ClosedDomains,
     kept: &[&'a ClosedDomains],

@@ -64,8 +64,10 @@ impl<'a> ShrinkingSet<'a> {
         Some(Self { pod, view, group, others, size: size.min(MEMBERS_MAX), position, placed })
     }
 
-    /// Returns the nodes to avoid, the widest level first. To count the domains of a `Required`
-    /// level, nodes that are down are included. For other levels, only the `usable` nodes are.
+    /// Returns, for each level, the nodes on which the pod would leave too many members in one
+    /// domain after a scale-down. The widest level comes first. The number of a level's domains is
+    /// taken from the `usable` nodes, or for a `Required` level from all eligible nodes, even those
+    /// that are down.
     pub(super) fn crowded(
         &self,
         domains: &FailureDomains,
@@ -116,14 +118,14 @@ impl<'a> ShrinkingSet<'a> {
         })
     }
 
-    /// Returns the range of positions, including the pod's, that should all be in different
-    /// domains. With three zones, these ranges are 0 to 2, 3 to 5, and so on. The group is then
-    /// evenly spread after any scale-down, in whatever order its pods were scheduled.
+    /// Returns the positions in the StatefulSet whose pods, including this one, should all be in
+    /// different domains. With three zones, the ranges are 0 to 2, 3 to 5, and so on. The group is
+    /// then evenly spread after any scale-down, in whatever order its pods were scheduled.
     ///
     /// Returns None if the pod does not need this rule. A database that keeps a copy in each domain
     /// always needs it. A quorum needs it only after the first range, and only if its pods are
-    /// scheduled out of order: the limit for a smaller group cannot count pods that have no node
-    /// yet.
+    /// scheduled out of order. In that case, a limit on the members that remain after a scale-down
+    /// is not enough, because some of them have no node yet.
     fn round(&self, level: &LevelDomains, domains: u32) -> Option<Range<u32>> {
         let is_in_order = self.placed.len() == self.position as usize
             && self.placed.iter().all(|(position, _)| *position < self.position);

@@ -62,7 +62,8 @@ struct Classes<'a> {
 #[derive(PartialEq, Eq, Hash)]
 struct Class {
     levels: Vec<ClassOnLevel>,
-    /// For each set in `Classes::pinned`, whether it contains the nodes of this class.
+    /// For each set of nodes to which an unplaced member is restricted (`Classes::pinned`), whether
+    /// the set contains the nodes of this class.
     suits: Vec<bool>,
 }
 

@@ -11,10 +11,10 @@ use crate::placement::{LevelDomains, TopologyMemo, levels_of};
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, View};
 
-/// Levels with more domains than this are not searched, because a pod hardly ever takes the last
-/// safe domain of another pod there.
+/// The look-ahead skips a level with more domains than this. With so many domains, a pod hardly
+/// ever takes the last one that is safe for another pod.
 const DOMAINS_MAX: usize = 8;
-/// Databases with more pods than this are not searched.
+/// The look-ahead skips a database with more pods than this.
 const PODS_MAX: usize = 64;
 /// After this many steps, the search stops and assumes that the remaining pods can be placed.
 const STEPS_MAX: u32 = 2_000;
@@ -86,8 +86,9 @@ impl Puzzle {
         puzzle
     }
 
-    /// Returns a copy with the pod's hard spread constraints, which the other pods are assumed to
-    /// have too. These constraints can force the last replica into the zone of its master.
+    /// Returns a copy of this placement problem with an extra limit for each of the pod's hard
+    /// spread constraints on `level`. The other pods are assumed to have the same constraints,
+    /// which can force the last replica into the zone of its master.
     fn with_constraints(&self, pod: &PodInfo, level: &LevelDomains, usable: &NodeSet) -> Self {
         let pods = self.nodes.len();
         let domains = level.count(usable).max(1) as usize;
@@ -98,7 +99,8 @@ impl Puzzle {
 
         let mut puzzle = self.clone();
         for constraint in hard {
-            // A domain is fullest when it has `max_skew` more pods than each other domain.
+            // Compute the most pods that the constraint allows in one domain. That domain then has
+            // `max_skew` more pods than each other domain.
             let skew = constraint.max_skew.unsigned_abs() as usize;
             let fullest = (pods + skew * (domains - 1)) / domains;
             puzzle.limits.push(((0..pods).collect(), fullest));

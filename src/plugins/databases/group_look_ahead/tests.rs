@@ -207,8 +207,9 @@ impl Case {
         (0..self.placed.len()).filter(|n| *n != own && waits(*n) && can_go(*n)).collect()
     }
 
-    /// Returns the hosts that the filter should refuse to member `own`: those after which the other
-    /// members cannot all be placed, provided that some other host allows it.
+    /// Returns the hosts that the filter should refuse to member `own`. A host is refused if
+    /// placing `own` there leaves another member without a place, unless that is true of every
+    /// host.
     fn expected(&self, own: usize) -> Vec<String> {
         let size = self.placed.len();
         let tolerance = (size - 1) / 2;

@@ -78,11 +78,13 @@ impl VictimPlugin for QuorumPreemption {
         protected
     }
 
-    /// Like `protected`, for the case that the preempting pod is a database `member`. Two kinds of
-    /// pods lose their protection. If the member's own database has stopped, pods that are only
-    /// guessed to be a database lose it. And pods of other namespaces lose it unless a claim, an
-    /// image, a preset or a ClusterPlacementPolicy suggests that they are a database. So one tenant
-    /// cannot block the database of another with a PlacementPolicy alone.
+    /// Returns the `pods` that the preempting database `member` must not evict, because their loss
+    /// would stop a database. Unlike `protected`, this leaves two kinds of pods unprotected:
+    ///
+    /// - Pods that are only guessed to be a database, if the member's own database has stopped.
+    /// - Pods of other namespaces, unless a claim, an image, a preset or a ClusterPlacementPolicy
+    ///   suggests that they are a database. So one tenant cannot block the database of another with
+    ///   a PlacementPolicy alone.
     fn protected_from(
         &self,
         member: &PodInfo,

@@ -86,8 +86,9 @@ impl SetPlugin for QuorumSpread {
         Prepared::score(MembersNearby::of(&self.memo.domains(view), &others, nodes))
     }
 
-    /// Usually the filter ensures safety, and this score only adds a margin. But the filter may be
-    /// wrong if the quorum rule is a guess or a member has failed. Then this score comes first.
+    /// Gives this score the rank of a safety score if the quorum rule is a guess or a member has
+    /// failed, because the filter's limits may then be wrong. Otherwise the filter ensures safety,
+    /// and the score only adds a margin.
     fn score_role_in(&self, pod: &PodInfo, view: &View<'_>) -> ScoreRole {
         let memberships = view.memberships(pod);
         let is_safety = memberships.iter().any(|group| group.definition.rule_is_guess)
@@ -164,8 +165,8 @@ fn avoided_by_replica(pod: &PodInfo, shard: &Membership, view: &View<'_>) -> Vec
 
 impl<'a> MembersNearby<'a> {
     fn of(domains: &Arc<FailureDomains>, others: &[Other], nodes: &'a [NodeIndex]) -> Self {
-        // A member that works weighs more than all failed ones together. So the replacement for a
-        // failed member goes to the zone of that member.
+        // Give a working member more weight than all failed members together. The replacement for a
+        // failed member then prefers the failed member's zone to a zone with a working member.
         let working = 1 + others.iter().map(|other| i64::from(other.has_failed)).sum::<i64>();
         // Each level weighs more than all narrower ones together.
         let levels = domains.levels.iter().rev().enumerate().map(|(place, level)| {

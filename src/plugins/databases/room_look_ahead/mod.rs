@@ -62,7 +62,8 @@ impl SetPlugin for RoomLookAhead {
         }
     }
 
-    /// The filter never refuses the last node, so no pod waits because of it.
+    /// Never requeues a pod. This filter always leaves at least one node, so no pod is pending
+    /// because of it.
     fn hint(&self, _: &PodInfo, _: &ClusterEvent<'_>) -> Hint {
         Hint::Skip
     }
@@ -107,7 +108,8 @@ impl LeaveRoom<'_> {
             pending.contested(&plan).filter(|node| open.contains(*node) && !is_held(*node));
         let contested: Vec<(NodeIndex, usize)> =
             contested.map(|node| (node, pending.plan(Some(node)).placed)).collect();
-        // If some open node is not contested, the pod can go there without displacing any pod.
+        // Find the most pending pods that can still get a node. If the pod may use a node on which
+        // it competes with none of them, it does not have to displace any.
         let most = match contested.len() < open.len() {
             true => plan.placed,
             false => contested.iter().map(|(_, placed)| *placed).max().unwrap_or_default(),

@@ -85,10 +85,10 @@ impl<'a> PendingPods<'a> {
         });
     }
 
-    /// Leaves out the pods that can wait: those that wait for a safer place, or all pods if the
-    /// cluster has an autoscaler. Pods that a volume restricts, or that have a higher priority,
-    /// always stay. A member that waits may never take the room that is left for it, and then both
-    /// pods would wait in vain.
+    /// Stops leaving room for the pending pods that can wait: those that wait for a safer place, or
+    /// all of them if the cluster has an autoscaler. A waiting member may never take the room that
+    /// is left for it, and then both pods would wait in vain. Pods that a volume restricts, or that
+    /// have a higher priority than the pod being placed, stay in the list.
     pub fn leave_out_patient(&mut self, view: &View<'_>) {
         let snapshot = view.snapshot();
         let priority = self.own.pod.template.priority;

@@ -16,8 +16,8 @@ pub(super) struct Demand {
     pub own: Amounts,
     /// The resources that the average member needs.
     pub typical: Amounts,
-    /// The resources that the largest member needs, and those of the largest claim on local
-    /// storage.
+    /// The needs of large future members: one entry for the largest existing member, and one for
+    /// the largest claim on local storage, if there is any.
     pub large: Vec<Amounts>,
 }
 

@@ -21,10 +21,10 @@ pub(super) struct Level<'a> {
 }
 
 impl<'a> Level<'a> {
-    /// Returns the levels that limit how many more databases fit safely, the widest first. With
-    /// only two zones, both zones and a narrower level are returned: a database of two members
-    /// needs both zones, but a quorum cannot be safe in two zones, and needs three racks or hosts
-    /// instead.
+    /// Returns the levels that limit how many more databases fit safely. These are the levels with
+    /// several domains, from the widest down to the first that has at least three, or else down to
+    /// hosts. For example, with only two zones, a database of two members is limited by the zones,
+    /// but a quorum is limited by racks or hosts.
     pub(super) fn limiting(domains: &FailureDomains, usable: &'a NodeSet) -> Vec<Self> {
         let mut levels = Vec::new();
         for level in domains.levels.iter().filter(|level| level.key != HOST) {

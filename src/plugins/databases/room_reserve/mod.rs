@@ -48,8 +48,9 @@ const GAPS_KEPT: f32 = 3.0;
 /// A host is full if less than this share of its CPU or memory is not requested. A tenth of a usual
 /// host is about what a small database uses.
 const FULL_HOST: f32 = 0.1;
-/// Once this share of CPU or memory is requested, two members of a database may share a host to
-/// save room. With 0.5, a zone of one small host would be full before that begins.
+/// Once this share of the usable nodes' CPU or memory is requested, two members of a database may
+/// share a host to save room. If the value were 0.5, a zone with one small host would be full
+/// before members began to share.
 const BUSY: f32 = 0.25;
 
 #[derive(Debug, Default)]
@@ -57,7 +58,7 @@ pub struct RoomReserve {
     memo: TopologyMemo,
 }
 
-/// Why the pod should avoid a node. The number is the score of that node.
+/// A reason for the pod to avoid a node. Each variant's value is the score that such a node gets.
 #[derive(Clone, Copy)]
 enum Scarcity {
     FullHost = 10,
@@ -105,16 +106,18 @@ impl SetPlugin for RoomReserve {
             candidates.avoid(Scarcity::FullHost, |node| room.free_share(node, view) < FULL_HOST);
         }
 
-        // Room is plentiful if new databases that each need three domains could still add three
-        // times the present load. While room is plentiful, no domain is saved for later databases.
+        // Set the threshold for plentiful room: new databases with three members, each in its own
+        // domain, could still add three times the present load. Above this threshold, no domain is
+        // saved for later databases.
         let plenty = demand.load + QUORUM as f32;
         let places = |node| room.places(node, &demand.typical, &Amounts::default());
         let mut is_scarce = false;
         for level in &levels {
             let Some(sums) = level.sums_if_scarce(plenty, places) else { continue };
             is_scarce = true;
-            // A quorum needs three domains, so the small ones limit how many more fit. Prefer a
-            // domain that has clearly more room than all those quorums could use.
+            // Avoid the small domains, because a quorum needs three domains and the small ones
+            // limit how many more quorums fit. A domain is small unless it has clearly more room
+            // than all those quorums could use.
             let needed = CLEARLY_MORE * quorums_that_fit(&sums);
             candidates.avoid(Scarcity::SmallDomain, |node| sums[level.domain(node)] <= needed);
         }
@@ -214,11 +217,13 @@ impl Candidates<'_> {
         all.filter(|(_, rule)| rule.is_none()).map(|(node, _)| *node)
     }
 
-    /// Drops the nodes to which `rule` applies. Drops none if that would leave no node, or only
-    /// hosts of other members that are not worth sharing for this rule.
+    /// Marks the nodes for which `applies` is true as ruled out by `rule`. Does nothing if no node
+    /// would remain, or if only hosts of other members would remain and `rule` does not justify
+    /// sharing a host.
     fn avoid(&mut self, rule: Scarcity, applies: impl Fn(NodeIndex) -> bool) {
-        // A rule may force the pod onto the host of another member only if the cluster is busy, or
-        // if the other hosts are full. Saving a large disk is never worth that.
+        // Decide whether this rule may force the pod onto the host of another member. Avoiding a
+        // full host may always do so, saving a large disk may not, and the other rules may in a
+        // busy cluster. If only such hosts remain anyway, every rule may choose among them.
         let may_share = match rule {
             Scarcity::FullHost => true,
             Scarcity::LargeDisk => false,
@@ -233,8 +238,9 @@ impl Candidates<'_> {
         }
     }
 
-    /// Like `avoid`, for the nodes on which `taken`, such as the size of the disk that the pod
-    /// would get, is more than `CLEARLY_MORE` times that of the best remaining node.
+    /// Rules out the nodes on which the pod would take clearly more of something, such as a larger
+    /// disk, than on the best remaining node. `taken` returns that amount for a node. The
+    /// exceptions of `avoid` apply.
     fn avoid_more(&mut self, rule: Scarcity, taken: impl Fn(NodeIndex) -> f32) {
         let least = self.remaining().map(&taken).fold(f32::INFINITY, f32::min);
         self.avoid(rule, |node| taken(node) > CLEARLY_MORE * least);

@@ -29,7 +29,8 @@ fn answer(pod: PodBuilder, snapshot: &Snapshot) -> Preempted {
     preempt(Base::Parity, pod, snapshot, &[])
 }
 
-/// Checks which pods leave a node with four CPUs.
+/// Checks that a pod that requests `cpu` preempts the `expected` pods on a node that has four CPUs
+/// and runs the `placed` pods.
 fn check(placed: &[PodBuilder], cpu: &str, expected: &[&str]) {
     let placed = placed.iter().map(|pod| pod.clone().on("a"));
     let found = answer(waiting(cpu), &cluster([four_cpus("a")], placed)).candidates;

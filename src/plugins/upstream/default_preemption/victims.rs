@@ -72,8 +72,8 @@ pub(super) fn victims_on(
     let mut protected = attempt.protected(&pods)?;
     protected.keys().for_each(|uid| dry_run.put_back(uid));
     if !protected.is_empty() && dry_run.refusal()?.is_some() {
-        // Which pods are protected depends on their order. Try the reverse order, in which other
-        // pods may be protected instead.
+        // The pod does not fit while the protected pods stay. Which pods are protected depends on
+        // the order of the victims, so try again in reverse order.
         protected.keys().for_each(|uid| dry_run.remove(uid));
         pods.reverse();
         protected = attempt.protected(&pods)?;

@@ -13,8 +13,8 @@ pub struct AffinityScore<'a> {
 }
 
 impl<'a> AffinityScore<'a> {
-    /// Returns None if the terms add up to 0 in every domain. `hard_weight` is the weight of an
-    /// existing pod's required affinity towards the incoming pod.
+    /// Sums the weights of the matching terms for each domain. Returns None if every sum is 0.
+    /// `hard_weight` is the weight of an existing pod's required affinity towards the incoming pod.
     pub fn new(
         pod: &PodInfo,
         view: &'a View<'a>,

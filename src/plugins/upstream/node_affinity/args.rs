@@ -53,7 +53,7 @@ struct RequirementArgs {
     values: Vec<Str>,
 }
 
-/// Added affinity, ready to match.
+/// The compiled `addedAffinity` argument: node affinity that applies to every pod of the profile.
 #[derive(Debug, Default)]
 pub struct Added {
     pub required: Option<NodeTerms>,

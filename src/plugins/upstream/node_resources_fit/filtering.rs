@@ -101,7 +101,7 @@ impl Shortfall {
         let offered = amounts_of_word(&demand.allocatable, position);
         let taken = amounts_of_word(&demand.taken, position);
         let lacking = without_room(&offered, &taken, demand.request);
-        // A lack of pod slots is never hopeless, because evicting a pod frees one.
+        // Evicting a pod always frees a pod slot, so a lack of slots is never marked as `hopeless`.
         if lacking == 0 || demand.resource.is_none() {
             return Self { lacking, hopeless: 0 };
         }

@@ -69,8 +69,8 @@ impl SetPlugin for NodeResourcesFit {
         Prepared::score(AllocationScore { rule: &self.strategy.rule, resources, nodes })
     }
 
-    /// The default strategy, `LeastAllocated`, is only a background score. Any other strategy was
-    /// chosen by the user, and so ranks higher.
+    /// Ranks this score low with the default strategy, `LeastAllocated`. Any other strategy was
+    /// chosen by the user, so the score then ranks with the user's other preferences.
     fn score_role(&self, _: &PodInfo) -> ScoreRole {
         match self.strategy.rule {
             ScoringRule::LeastAllocated => ScoreRole::Background,

@@ -85,9 +85,9 @@ impl AllocationScore<'_> {
         if weights == 0.0 {
             return None;
         }
-        // Multiplying is faster than dividing. But the inverse is rounded, so a result could be
-        // slightly too low and be rounded down. The sums are whole numbers, so adding 0.5 prevents
-        // this.
+        // Multiply by the inverse of `weights`, which is faster than dividing. The inverse is
+        // rounded, so an exact result such as 75 could become 74.999 and then 74. The sums are
+        // whole numbers, so adding 0.5 to them prevents this and changes no other result.
         let inverse = 1.0 / weights;
         for lane in 0..scores.len().min(BLOCK_NODES) {
             scores[lane] = floor_to_integer((sums[lane] + 0.5) * inverse);

@@ -4,9 +4,9 @@ use rustc_hash::FxHashMap;
 
 use crate::model::{Labels, Str};
 
-/// Indexes entries by a label that a node must have to use them. An entry is identified by its
-/// rank. With a thousand local volumes, one for each node, a node needs one lookup instead of a
-/// thousand comparisons.
+/// Indexes entries, such as volumes, by a label that a node must have to use them. An entry is
+/// identified by a number, its *rank*. With a thousand local volumes, one for each node, a node
+/// needs one lookup instead of a thousand comparisons.
 #[derive(Debug, Default)]
 pub(super) struct ByLabel {
     keys: Vec<(Str, FxHashMap<Str, Vec<usize>>)>,
@@ -15,7 +15,8 @@ pub(super) struct ByLabel {
 
 impl ByLabel {
     /// Adds an entry, whose `rank` must be higher than all earlier ones. `demanded` is a label key
-    /// with the values of which a node must have one. With None, the entry may suit any node.
+    /// and its allowed values: a node needs one of them to use the entry. With None, the entry may
+    /// suit any node.
     pub(super) fn insert(&mut self, demanded: Option<(&Str, &[Str])>, rank: usize) {
         let Some((key, values)) = demanded else {
             self.anywhere.push(rank);

@@ -71,7 +71,7 @@ pub struct VolumeBinding {
     /// How long to wait for a pod's claims to become bound.
     timeout: Duration,
     shape: Shape,
-    /// Whether the configuration has chosen the shape.
+    /// Whether the plugin's arguments set `shape`, the function from storage utilization to score.
     is_shape_set: bool,
 }
 

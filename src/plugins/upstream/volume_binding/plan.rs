@@ -20,7 +20,8 @@ pub(super) struct VolumePlanner<'a> {
     /// The unbound claims that have already selected a node. The node is None if the pod can no
     /// longer get it.
     selected: Vec<(LateClaim<'a>, Option<&'a Str>, AvailableCapacity<'a>)>,
-    /// The selected nodes that cannot access one of the pod's bound volumes.
+    /// The nodes that the pod's unbound claims have selected for provisioning, but that cannot
+    /// access one of the pod's bound volumes. Always empty for a pod without a controller.
     split: Vec<&'a Str>,
     /// The unbound claims that have not selected a node, from the smallest to the largest.
     open: Vec<(LateClaim<'a>, Candidates<'a>, AvailableCapacity<'a>)>,
@@ -65,8 +66,9 @@ impl<'a> VolumePlanner<'a> {
         let mut selected = Vec::new();
         let mut open = Vec::new();
         let mut split = Vec::new();
-        // A pod gives up a selected node that cannot access its other volumes only if it has a
-        // controller, and so may have siblings.
+        // A claim may give up a selected node that cannot access the pod's bound volumes. This
+        // applies only if the pod has a controller, and so may compete with that controller's other
+        // pods.
         let has_siblings = pod.template.owner.is_some();
         for late in claims.late {
             match late.selected {
@@ -206,8 +208,8 @@ impl<'a> VolumePlanner<'a> {
     }
 }
 
-/// Whether a claim of the pod has selected a node that the pod cannot get. Quorate then selects
-/// another one, and kube-scheduler does not.
+/// Whether a claim of the pod has selected a node for provisioning that the pod cannot get. Quorate
+/// then selects another node, whereas kube-scheduler would leave the pod pending.
 pub(crate) fn gives_up_selected_node(pod: &PodInfo, view: &View<'_>) -> bool {
     let Ok(Some(claims)) = PodClaims::of(pod, view.volumes()) else { return false };
     let planner = VolumePlanner::new(pod, claims, &Siblings::of(pod, view), view);
