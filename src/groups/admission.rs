@@ -41,9 +41,9 @@ pub fn manifests(preset: &Preset, stamp: &Stamp) -> Vec<Value> {
             manifests.extend([policy, binding(&name)]);
             continue;
         };
-        // The volumes of these members are created where the first pod that mounts them runs. A
-        // spread constraint on the members would come too late, and could forbid the zone of their
-        // volumes.
+        // Add no spread constraint to the members themselves. An earlier pod, such as an init Job,
+        // mounts each claim first, and so decides the zone of the volume. A constraint on the
+        // members would come too late, and could forbid that zone.
         let no_spread = Stamp { spread: Vec::new(), ..stamp.clone() };
         let members = policy(&name, part, &part.selector, &part.selector, &no_spread);
         manifests.extend([members, binding(&name)]);

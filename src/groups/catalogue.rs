@@ -42,7 +42,8 @@ pub struct Catalogue {
     by_label: FxHashMap<Str, ByLabelValue>,
     /// An index of the definitions, by the kind of the object that owns their pods.
     kinds: FxHashMap<Str, Vec<OwnerDefinitions>>,
-    /// The kinds of custom resources that are read for other information than a database's size.
+    /// Further kinds of custom resources that Quorate reads, because they affect the verdicts on a
+    /// preset's databases. The preset files do not name these kinds.
     read: Vec<ResourceKind>,
     unknown: Arc<Definition>,
     /// The valid policies that have a selector. The first one that matches a pod applies.
@@ -71,8 +72,8 @@ struct OwnerDefinitions {
 #[derive(Debug, Default)]
 struct MatchedDefinitions {
     places: Vec<usize>,
-    /// The pod's labels, plus copies of them under the preset's own domain prefix. Only set if the
-    /// pod was matched by its owner instead of its labels.
+    /// The pod's labels, plus a copy of them whose keys have the domain prefix that the preset
+    /// expects. Only set if the preset was found by the kind of the pod's owner, not by labels.
     labels: Option<Labels>,
 }
 
@@ -386,8 +387,9 @@ impl Catalogue {
         MatchedDefinitions { places: self.best(places.collect(), |_| true), labels: Some(labels) }
     }
 
-    /// Returns the definitions that presets have for the kinds of the pod's owners. The flag is
-    /// true if the owner's API group matches the preset too.
+    /// Returns the presets' definitions for each kind of custom resource that owns the pod. Each
+    /// result comes with a flag that is true if the owner also has the API group that the preset
+    /// names, and false for a fork of the operator.
     fn owned<'a>(
         &'a self,
         candidate: MemberCandidate<'a>,
@@ -398,9 +400,9 @@ impl Catalogue {
         })
     }
 
-    /// Keeps those of the definition indexes in `places` that belong to the best preset. A preset
-    /// that knows the pod's owners (`is_owned`) wins, and then the one whose selector has the most
-    /// requirements.
+    /// Picks the best preset, and returns only its definitions from `places`, a list of definition
+    /// indexes. A definition that fits the pod's owners (`is_owned`) wins. Among equals, the one
+    /// whose label selector has the most conditions wins.
     fn best(&self, mut places: Vec<usize>, is_owned: impl Fn(&usize) -> bool) -> Vec<usize> {
         let said = |place: &usize| self.definitions[*place].selector.requirements().len();
         places.sort_by_cached_key(|place| (!is_owned(place), Reverse(said(place)), *place));

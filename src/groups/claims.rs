@@ -12,8 +12,8 @@ use super::definition::Definition;
 use super::membership::Membership;
 use crate::model::{Labels, Operator, Str};
 
-/// Identifies the claims that belong to the members of one group. Groups whose claims have the same
-/// labels share one set.
+/// A key that is equal for the claims of all members of one group. If the claims of several groups
+/// have the same labels, they all get the same key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClaimSet {
     namespace: Str,

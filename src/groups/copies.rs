@@ -22,9 +22,10 @@ pub struct Copies {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 enum CopiesBasis {
-    /// The rule holds with all settings.
+    /// The quorum rule also protects the data, however the database is configured.
     Design,
-    /// The rule holds with the usual settings, but the pods do not show which settings are used.
+    /// The quorum rule also protects the data if the database has its usual settings. Quorate
+    /// assumes these settings, because the pods do not show them.
     Assumed,
     /// By default, the database has fewer copies than the rule needs.
     Unknown,

@@ -39,8 +39,8 @@ pub struct Definition {
     /// Selects the members that vote. If None, all members vote.
     pub voters: Option<Selector>,
     pub rule: Rule,
-    /// Alternative rules, each with the path of a switch in the custom resource that declares the
-    /// size. A rule replaces `rule` if its switch is on.
+    /// Quorum rules that replace `rule` if a boolean field of the database's custom resource is
+    /// true. Each entry has the path of that field. It is read from the same resource as the size.
     pub switched_rules: Vec<(Str, Rule)>,
     /// The fields of the custom resource that say how many replicas confirm each write.
     pub synchronous: Option<Synchronous>,
@@ -66,8 +66,8 @@ pub struct Definition {
     /// How long a pending member waits for a safer node that is unavailable. After that, it is
     /// placed beside another member, and its new volume keeps it there permanently.
     pub patience: Duration,
-    /// Whether a policy has set `patience`. Only the default patience is extended while room for
-    /// the member is on its way.
+    /// Whether a policy has set `patience`. If so, it is a fixed limit. The built-in default, in
+    /// contrast, is extended while room for the member is expected to become available.
     pub patience_is_set: bool,
     pub repair: RepairPolicy,
     pub preemption: Preemption,
@@ -222,8 +222,8 @@ pub struct Synchronous {
     pub unless: Option<Str>,
 }
 
-/// The fields that have the numbers for the rule `copies`. They are read from the custom resource
-/// that has the name of the database.
+/// Says which fields of a custom resource hold the numbers for [`Rule::Copies`]: how many copies
+/// the data has, and how many are needed. The resource has the same name as the database.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CopiesFrom {

@@ -78,7 +78,9 @@ pub(super) fn guesses(candidate: MemberCandidate<'_>) -> Vec<Guess> {
     let roles = roles(labels);
     let parts: Vec<Vec<&str>> = match roles.is_empty() {
         false => roles.into_iter().map(|role| vec![role]).collect(),
-        // Do not split a shard by component. Its arbiters hold no data, but vote with the others.
+        // Keep all pods of a shard in one group, even if their component labels differ. For
+        // example, an arbiter is a separate component, but votes with the members that hold the
+        // data.
         true if is_sharded => vec![Vec::new()],
         true => vec![components().map(|value| &**value).collect()],
     };
@@ -137,9 +139,9 @@ fn root<'a>(candidate: MemberCandidate<'a>) -> Option<&'a OwnerReference> {
     candidate.owners.iter().rev().find(is_root).copied()
 }
 
-/// Returns the name of the database, usually that of `root`, the custom resource that owns the pod.
-/// Some operators create one such resource for each member, named like its pod, and its own owner
-/// may be unknown. In that case, a label provides the name if the pod has a suitable one.
+/// Returns the name of the database, which is usually the name of `root`, the pod's topmost known
+/// owner. Some operators create one custom resource for each member, so `root` has the name of the
+/// pod. In that case, the pod's cluster or instance label is used, if it has one.
 fn cluster(candidate: MemberCandidate<'_>, root: &OwnerReference) -> Str {
     let named = || values(candidate.labels, CLUSTER).next();
     let name = match root.name == *candidate.name {

@@ -22,7 +22,7 @@ pub(crate) struct Need {
     /// Whether the first pod of a StatefulSet starts as the primary. Ignored if a preset or a
     /// policy defines the group.
     pub is_led_by_first: bool,
-    /// Each member of this group starts as the primary of a shard.
+    /// Whether each member of this group starts as the primary of a shard.
     pub has_only_primaries: bool,
     pub rack: Option<Str>,
     /// The name of the database, if it cannot be derived from the name of the pod's workload.
@@ -83,8 +83,8 @@ impl Need {
         Self { is_guess: true, ..self.assuming(text) }
     }
 
-    /// Notes that the data may have fewer copies than the rule needs, because the database's
-    /// default is lower. Reports print `text` after the word "whether".
+    /// Records that it is unknown whether the data has as many copies as the rule needs, because
+    /// the database keeps fewer by default. Reports print `text` after the word "whether".
     pub fn doubting_copies(mut self, text: &str) -> Self {
         self.terms.copies = Some(Fact::unknown(text, None));
         self

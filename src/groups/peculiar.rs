@@ -6,8 +6,9 @@ use super::rule::Rule;
 use super::terms::Terms;
 use crate::api::operators::listed_kinds;
 
-/// Returns the built-in special terms for a part of a preset. They apply only with the built-in
-/// rule, because another rule means that the user has replaced the preset.
+/// Returns the hard-coded `Terms` for the presets `redis-ot` and `kubeblocks`, and default ones for
+/// all others. If `rule` differs from the built-in preset's rule, the user has replaced that
+/// preset, so the default is returned too.
 pub(super) fn terms(preset: &str, rule: Rule) -> Terms {
     match (preset, rule) {
         ("redis-ot", Rule::Copies { factor: 2, needed: 1 }) => {

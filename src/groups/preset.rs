@@ -56,7 +56,7 @@ pub struct PresetPart {
     /// initialise or restore it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_consumers: Option<LabelSelector>,
-    /// Pods that the custom resource owns belong to the part whatever their labels.
+    /// If true, all pods that the custom resource owns belong to this part, whatever their labels.
     #[serde(default, skip_serializing_if = "is_false")]
     pub all_owned: bool,
     #[serde(default)]
@@ -103,8 +103,8 @@ pub struct PresetPart {
     /// The risk of restarting a member. By default, the engine's value is used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restart: Option<Restart>,
-    /// Whether the rule also protects the copies of the data. If `engine` is set, the engine
-    /// decides.
+    /// Says whether meeting the quorum rule also keeps a copy of all data available. If `engine` is
+    /// set, the engine provides this information instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub copies: Option<Copies>,
     /// Whether a database with several members depends on a coordinator: the Keeper, ZooKeeper or

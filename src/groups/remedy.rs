@@ -14,11 +14,12 @@ const LEVEL: &str = "$level";
 /// The placeholder in a preset's value for the label selector of the members.
 const MEMBERS: &str = "$members";
 
-/// The lists of terms in an anti-affinity.
+/// The names of the two fields of a `podAntiAffinity` that hold its required and preferred terms.
 pub(crate) const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 pub(crate) const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
 
-/// The actions in `replace.commands`. Each array has the name, then its spelling in older presets.
+/// The keywords for built-in actions in a preset's `replace.commands`. Each array has the keyword,
+/// and then the `kubectl` text that older presets use for the same action.
 const RELEASE: [&str; 2] =
     ["evict-and-delete-claims", "kubectl delete --namespace $namespace pod/$pod $claims"];
 const IN_MEMBER: [&str; 2] = ["in-member ", "kubectl exec --namespace $namespace $pod "];
@@ -57,8 +58,9 @@ pub struct PresetRemedy {
     /// Whether the operator adds or removes members and moves their data when `replicas` changes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub resizes: bool,
-    /// Set if only the operator promotes replicas. Identifies the operator's pods by their label
-    /// `app.kubernetes.io/name`, or by the name of their Deployment.
+    /// The names that identify the operator's own pods: their label `app.kubernetes.io/name`, or
+    /// the name of their Deployment. Empty unless a failover depends on the operator, because
+    /// nothing else promotes a replica.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub promoted_by: Vec<Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -110,9 +112,9 @@ pub struct Setting {
 pub struct HostSwitch {
     pub field: Str,
     pub value: Str,
-    /// The weight of the preferred anti-affinity term that pods have while `field` is not set. None
-    /// if such pods have no affinity. If pods have any other rules, the user has overridden
-    /// `field`.
+    /// The weight of the preferred anti-affinity term that the operator gives pods while `field` is
+    /// not set, or None if it gives them no affinity. A pod with any other affinity shows that the
+    /// user has written rules of their own, which override `field`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub weight: Option<i32>,
 }
@@ -213,7 +215,8 @@ pub(crate) enum ReplaceAction {
 }
 
 impl Replacement {
-    /// The commands that come first if the volume is lost.
+    /// Returns the commands with the prefix `if-lost`, without that prefix. They run before the
+    /// other commands if the member's volume is lost.
     pub(crate) fn if_lost(&self) -> impl Iterator<Item = &str> {
         self.commands.iter().filter_map(|line| line.strip_prefix(IF_LOST))
     }

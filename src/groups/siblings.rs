@@ -33,11 +33,12 @@ pub(crate) struct Family {
 }
 
 impl Tie {
-    /// The ties of a StatefulSet, the strongest first.
+    /// Returns the evidence that links a StatefulSet to others of the same database, the strongest
+    /// first: a list of peers, or else a Service and an anti-affinity.
     ///
     /// Shards and independent releases can share a Service or an anti-affinity too. So these two
-    /// count only for a StatefulSet that cannot survive the loss of a zone alone, because it has
-    /// too few replicas or is restricted to one zone.
+    /// are used only if the StatefulSet could not survive the loss of a zone by itself, because it
+    /// has too few replicas or is restricted to one zone.
     pub fn all(
         (name, replicas): (&str, i32),
         service: &Str,

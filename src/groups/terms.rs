@@ -17,8 +17,8 @@ pub(crate) struct Terms {
     pub counting: Counting,
     pub applies: Applies,
     pub outage: Outage,
-    /// Set if the group may have only some of the pods of its StatefulSet. The value is the group's
-    /// minimum size.
+    /// Set if the group may consist of only some pods of a StatefulSet, such as just the primary,
+    /// so that `replicas` is not its size. The value is the fewest members that the group has.
     pub subset: Option<u32>,
     /// The node label by which the database keeps copies of the same data apart.
     pub apart_by: Option<Str>,
@@ -38,11 +38,13 @@ pub(crate) struct Terms {
     pub is_coordinated: bool,
     /// The running database has confirmed the requirement.
     pub is_answered: bool,
-    /// For a guessed shard of Redis Cluster, the ordinal of the master of the next shard.
+    /// For a guessed shard of a Redis Cluster, the pod ordinal of the next shard's master. This
+    /// shard's replicas avoid the nodes of other shards, except that master's node.
     pub next_master: Option<u32>,
     /// Whether pods with the same ordinal in different StatefulSets were created as one shard.
     pub is_paired_by_ordinal: bool,
-    /// The engines for which the operator can promote any replica, if the pod's image runs one.
+    /// The names of the engines whose replicas the operator promotes. If the pod runs one of them
+    /// as a primary with replicas, one surviving member is enough, whatever the preset's rule says.
     pub promoted_engines: &'static [&'static str],
 }
 
@@ -52,8 +54,8 @@ pub(crate) enum Counting {
     #[default]
     ByRule,
     AtLeast(u32),
-    /// Patroni's synchronous mode: only one of `count` synchronous standbys can be promoted. In
-    /// strict mode, writes also stop without these standbys.
+    /// Patroni's synchronous mode with `count` synchronous standbys. Any of these can be promoted,
+    /// but no other replica. In strict mode, writes also stop without these standbys.
     Standbys {
         count: u32,
         is_strict: bool,
@@ -74,10 +76,11 @@ pub(crate) enum Applies {
     Always,
     /// Applies unless another requirement has the same pods and is at least as strict.
     UnlessImplied,
-    /// Like `UnlessImplied`, but also does not apply if sentinels can promote a replica.
+    /// The requirement applies unless sentinels can promote a replica, or another requirement has
+    /// the same pods and is at least as strict.
     WithoutFailover,
-    /// For poolers and proxies: applies only if the namespace has a database, because they can also
-    /// serve an external one.
+    /// The requirement of a pooler or proxy applies only if its namespace contains a database.
+    /// Otherwise, the pooler may serve a database outside of the cluster.
     BeforeDatabase,
 }
 

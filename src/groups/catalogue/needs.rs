@@ -68,10 +68,10 @@ impl Catalogue {
         found
     }
 
-    /// Returns the groups that an engine defines for a pod that a preset knows, or None if the
-    /// preset's own groups stay. An engine defines them if, for example, the preset names the
-    /// engine, or the pod runs Patroni in synchronous mode. A custom resource can show that mode
-    /// too, but not all pods have one.
+    /// Returns the groups that an engine defines for a pod, in place of `base`, the group from the
+    /// pod's preset. Returns None if `base` stays. An engine takes over if, for example, the preset
+    /// names it, or the pod runs Patroni in synchronous mode. That mode is read from the pod,
+    /// because not all pods have a custom resource that shows it.
     fn of_preset(
         &self,
         candidate: MemberCandidate<'_>,
@@ -91,8 +91,8 @@ impl Catalogue {
     /// with the same ordinal form a shard, such as `leader-1` and `follower-1`.
     fn pair(&self, candidate: MemberCandidate<'_>, membership: &mut Membership) {
         let is_paired = membership.definition.terms.is_paired_by_ordinal;
-        // A pod template has no ordinal. It keeps the preset's rule, in which any two pods can be a
-        // shard.
+        // A pod template has no ordinal, so it is not put into a shard. It keeps the preset's rule,
+        // which assumes that any two pods may hold the same data.
         let is_pod = candidate.owner().is_some_and(|owner| owner.name != *candidate.name);
         let Some(ordinal) = ordinal(candidate.name).filter(|_| is_paired && is_pod) else { return };
         let why = "A shard needs its master or one of its replicas.";

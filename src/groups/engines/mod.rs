@@ -45,13 +45,15 @@ pub(crate) struct Engine {
     /// The name suffixes that distinguish the workloads of one database, such as `broker` in
     /// `kafka-broker`.
     pub(super) suffixes: &'static [&'static str],
-    /// Returns the requirements that a pod takes part in. The main one, if any, comes first.
+    /// Returns the requirements that a pod takes part in. If one of them replaces the preset's
+    /// group (`Need::is_main`), it comes first.
     pub(super) needs: fn(&Server<'_>) -> Vec<Need>,
     /// Returns the questions that `--ask` runs in a pod to learn its role.
     questions: fn(&Server<'_>) -> Vec<InContainer>,
 }
 
-/// A question, and the name of the container that can answer it.
+/// A query that `--ask` runs in a pod to learn its role, and the name of the container to run it
+/// in.
 pub(crate) type InContainer = (&'static Question, Str);
 
 /// A way for users to verify Quorate's assumptions on the running database.

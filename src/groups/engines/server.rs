@@ -175,7 +175,7 @@ impl<'a> Server<'a> {
         self.processes().first().map_or("", |process| &process.image)
     }
 
-    /// Returns a list with this one question, addressed to the main container.
+    /// Returns a list with one entry: `question`, to be run in the pod's main container.
     pub(super) fn asking(&self, question: &'static Question) -> Vec<InContainer> {
         Vec::from_iter(self.processes().first().map(|main| (question, main.name.clone())))
     }
@@ -207,9 +207,9 @@ impl<'a> Server<'a> {
         label.or(roles.contains(&last).then_some("the name of the StatefulSet"))
     }
 
-    /// Reads a number from a setting with one of these names, or else uses the default. Also
-    /// returns a fact that records whether the number was read, assumed or unknown. `text` words
-    /// that fact.
+    /// Reads a number from the argument or variable with one of these names, or else uses
+    /// `default`. Also returns a fact for reports that says whether the number was read, assumed or
+    /// unknown. `text` turns the number into the wording of that fact.
     pub(super) fn number(
         &self,
         names: &[&str],
@@ -248,8 +248,9 @@ impl<'a> Server<'a> {
         need.with(Fact::read("copies of the same data are in different racks", setting.name))
     }
 
-    /// Returns a requirement called `name` that one pod of a proxy or pooler is up, because clients
-    /// connect through it. `address` is the setting with the address of the database behind it.
+    /// Returns the requirement, called `name`, that at least one pod of a proxy or pooler stays up,
+    /// because clients connect through it. `address` is the setting with the address of the
+    /// database behind the proxy.
     pub(super) fn entry_point(&self, name: &str, address: Option<Setting<'_>>) -> Need {
         let mut need = Need::further(name, Rule::Promotion, "Clients need one of these pods.");
         need.terms.applies = Applies::BeforeDatabase;

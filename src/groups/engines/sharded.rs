@@ -142,8 +142,8 @@ fn minio(server: &Server<'_>) -> Vec<Need> {
             need.with(Fact::unknown("objects have the default parity", Some(setting.name))),
         ];
     };
-    // If servers have several drives, a parity of N covers fewer than N servers. So the tolerance
-    // is capped at that of the default parity.
+    // Never assume that more servers can fail than with the default parity. Parity counts drives,
+    // so if each server has several drives, a parity of N survives fewer than N lost servers.
     let tolerance = parity.min(Rule::ErasureCoding.tolerance(size));
     need.rule = Rule::Copies { factor: size, needed: size - tolerance };
     let need = need.with(Fact::read(format!("objects have {parity} spare parts"), setting.name));

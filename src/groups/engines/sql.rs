@@ -151,8 +151,9 @@ impl Replication {
         vec![all, primary.assuming("no program outside these pods promotes a replica")]
     }
 
-    /// Like `needs`, for images that do not replicate by default. If neither a role nor a preset
-    /// shows replication, the pods may be shards, so the result notes that their data may differ.
+    /// Returns the requirements of a pod whose image does not replicate by default. Unless the pod
+    /// shows its role or a preset knows it, the pods may be independent shards. Each requirement
+    /// then notes that it is unknown whether the pods have the same data.
     fn needs_with_doubt(&self, server: &Server<'_>, confirming: Option<Setting<'_>>) -> Vec<Need> {
         let needs = self.needs(server, confirming);
         if self.role(server).1.is_some() || !server.preset.is_empty() {

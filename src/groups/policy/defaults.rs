@@ -31,7 +31,8 @@ impl Defaults {
 }
 
 impl Definition {
-    /// Replaces the defaults of a definition to which no policy has been applied.
+    /// Applies the cluster-wide defaults, or the built-in ones if `defaults` is None. This
+    /// overwrites `patience`, so call it only before a policy is applied to the definition.
     pub(in crate::groups) fn set_defaults(&mut self, defaults: Option<Arc<Defaults>>) {
         let patience = defaults.as_ref().and_then(|defaults| defaults.patience);
         self.patience = patience.unwrap_or(PATIENCE_DEFAULT);

@@ -120,8 +120,9 @@ impl Question {
         PRELUDE.to_owned() + &self.script.concat()
     }
 
-    /// Whether the answers can confirm assumptions about the database's main rule. Those of plain
-    /// Redis replication and CloudNativePG cannot, although they show the primary and its replicas.
+    /// Whether the answers to this question can confirm what Quorate assumes about the database's
+    /// quorum rule. False for plain Redis replication and CloudNativePG, whose answers show the
+    /// primary and its replicas, but not the rule.
     pub fn settles_assumptions(&self) -> bool {
         ![REDIS_REPLICATION.name, CLOUDNATIVE_PG.name].contains(&self.name)
     }

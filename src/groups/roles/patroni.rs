@@ -181,7 +181,8 @@ impl<'a> Cluster<'a> {
         if lag_bytes_max < 0 {
             return Some("is ruled out by a negative maximum_lag_on_failover".to_owned());
         }
-        // Patroni's lag is seconds old, so a busy replica seems to lag. Trust the leader's report.
+        // Ignore the lag that Patroni lists if the leader reports that this replica keeps up.
+        // Patroni's figure is seconds old, so under load even a healthy replica seems to lag.
         let keeps_up = ["caught-up:", "received:"]
             .into_iter()
             .any(|prefix| named(self.leader, prefix).contains(&entry.name.as_str()));
@@ -265,9 +266,9 @@ fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
     let replicas =
         cluster.replicas().map(|said| Replica { pod: said.pod, obstacle: cluster.obstacle(said) });
     let replicas: Vec<Replica<'_>> = replicas.collect();
-    // A paused Patroni or a pending member is no error, because plans need the roles to see the
-    // pause and to rebuild a lost member. The failover requirement then shows if no replica can
-    // take over.
+    // Do not fail merely because Patroni is paused or a member is pending: plans need the roles to
+    // notice the pause, and to rebuild a lost member. If no replica can take over in these cases,
+    // the failover requirement reports that.
     if !settings.is_paused {
         cluster.check_quorum()?;
         if pending.is_empty() {

@@ -3,7 +3,8 @@
 use super::PRELUDE;
 use crate::model::Str;
 
-/// The role of a primary, or of a replica that has caught up with one.
+/// A member's role in its shard, with the data needed to order a switchover. Only primaries and
+/// replicas that have caught up have a `Seat`.
 #[derive(Clone, Debug)]
 pub(crate) struct Seat {
     pub control: &'static Control,

@@ -25,7 +25,7 @@ struct Node<'a> {
     is_migrating: bool,
 }
 
-/// The part of a line on which all servers have to agree.
+/// A node's master and slots, from its line in `CLUSTER NODES`. All servers have to agree on them.
 #[derive(PartialEq)]
 struct Place<'a> {
     /// The id of the node's master; None if the node is a master.
@@ -178,7 +178,8 @@ impl<'a> Cluster<'a> {
         if confirming > 0 {
             need = with_confirming(need, confirming);
         }
-        // A switchover takes a replica away for a while. Allow it only if writes can continue.
+        // Allow a change of roles only if the shard has more connected replicas than a write needs,
+        // because one replica is unavailable during a switchover.
         let may_change = confirming == 0 || family.linked().count() > confirming as usize;
         let pods = [master.pod].into_iter().chain(candidates.map(|replica| replica.pod));
         let roles = pods.map(|pod| {

@@ -68,8 +68,8 @@ impl<'a> Watch<'a> {
         self.quorum.max(self.sentinels / 2 + 1)
     }
 
-    /// Returns the most replicas that this sentinel could promote. A replica is excluded if it has
-    /// priority 0, or any other flag than `slave`.
+    /// Returns an upper bound on the number of replicas that this sentinel could promote. Replicas
+    /// with priority 0, or with any other flag than `slave`, are not counted.
     fn promotable(&self) -> usize {
         let is_out = |replica: &&Entry<'_>| {
             replica.get("flags") != Some(&"slave") || replica.get("slave-priority") == Some(&"0")
