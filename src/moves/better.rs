@@ -7,7 +7,8 @@ use crate::placement::{FailureDomains, GroupStanding, LevelDomains};
 use crate::safety::{Crowding, Exposure, groups_of, known_places, piles_up, targets_of};
 use crate::snapshot::{Domain, Member, NodeIndex, NodeSet, Overlay, PodInfo, View};
 
-/// If a level has at most this many domains, each is tried as a target, even if they look alike.
+/// If a level has at most this many failure domains, each one is tried as the target of a move.
+/// With more, domains that hold equally many voters may be tried only once, to save time.
 const DOMAINS_TRIED_MAX: usize = 16;
 
 /// Returns the voters in domains whose failure would stop the group, in the order in which to move
@@ -134,8 +135,8 @@ fn alike(nodes: NodeSet, domains: &FailureDomains, groups: &[GroupStanding<'_>])
     classes
 }
 
-/// Partitions the domains that contain voters. Domains are in the same list if they have the same
-/// number of voters of each group and rack.
+/// Groups the failure domains of a level that are equally full: those in one list hold the same
+/// number of voters of each group and rack. Domains without voters are left out.
 fn equally_filled(level: &LevelDomains, groups: &[GroupStanding<'_>]) -> Vec<Vec<Domain>> {
     let mut contents: BTreeMap<Domain, Vec<_>> = BTreeMap::new();
     for (position, group) in groups.iter().enumerate() {

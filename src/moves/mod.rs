@@ -61,8 +61,8 @@ pub(crate) struct Move {
     pub displaced: Vec<Arc<PodInfo>>,
     /// The nodes that are closed to new pods until the member's new pod has a node.
     pub closed: Vec<Str>,
-    /// Whether the pod may land in another failure domain than that of `to`, although a later move
-    /// of the plan relies on that domain.
+    /// Whether the pod could land outside the failure domain of the target node `to`, although
+    /// later moves of the plan assume that it lands inside.
     pub may_stray: bool,
     /// The risks of the move that a person has to accept.
     pub restrictions: Vec<Restriction>,

@@ -16,8 +16,9 @@ use crate::steps::{Action, Brief, Command, Step, WAIT_MAX, by_hand};
 /// Quorate's name, as used in the `schedulerName` of pods and in the label of Quorate's own pods.
 pub(crate) const OURS: &str = "quorate";
 
-/// The time limits for a member to leave, and for its new pod to get a node, while nodes are
-/// closed. The nodes are then opened again, because they keep out the pods of all tenants.
+/// The time limits for a member to leave, and for its new pod to get a node, while other nodes are
+/// tainted to steer that pod. After a timeout the taints are removed, because they keep the pods of
+/// all tenants off these nodes.
 const LEAVING_MAX: &str = "5m";
 const SCHEDULING_MAX: &str = "2m";
 /// The time limit for the whole departure step: `LEAVING_MAX`, plus time to check the node Leases.
@@ -322,9 +323,10 @@ impl Procedure<'_> {
             .with([Command::try_eviction(&pod.key)])
     }
 
-    /// Returns a command that fails if Patroni is paused, because it would not clone a new replica
-    /// then. Returns None unless the member gives up its volumes and another voter that is up runs
-    /// Patroni. A rebuild with `--apply --ask` gets None too, because Patroni is asked just before.
+    /// Returns a command that fails if Patroni is paused, because a paused Patroni does not clone a
+    /// new replica. Returns None if the member keeps its volumes, or no working voter with Patroni
+    /// is found. Also returns None for a rebuild with `--apply --ask`, which has just checked for a
+    /// pause.
     fn pause_check(&self) -> Option<Command> {
         let other = &self.granted().and(self.others().next())?.pod;
         let is_asked = self.view.snapshot().groups().has_answered(&other.key);
@@ -384,7 +386,8 @@ impl Procedure<'_> {
             first.flat_map(|it| it.if_lost()).filter_map(|it| self.command(it, self.member));
         commands.splice(..0, first.filter(|_| self.from().is_none()));
         commands.splice(..0, self.planned.rejoin.iter().flat_map(|rejoin| rejoin.before.clone()));
-        // The operator will delete the claims at an unknown time, so their last checks run first.
+        // If the operator deletes the claims, Quorate does not know when that happens. So run the
+        // final safety checks for the deletion before all other commands.
         if !commands.is_empty() && !actions.contains(&ReplaceAction::Release) {
             commands.splice(..0, grant.last_guards());
         }
@@ -403,10 +406,10 @@ impl Procedure<'_> {
         step
     }
 
-    /// Returns the step that waits for the new pod to reach `condition`, which `state` puts in
-    /// words. If the new pod has another name, the step runs the preset's wait command, or else
-    /// waits until all pods of the ReplicaSet are ready. If neither is possible, a person has to
-    /// wait.
+    /// Returns the step that waits for the new pod to reach `condition`. `state` describes that
+    /// condition in the step's text. If the new pod gets another name, the step runs the preset's
+    /// wait command, or else waits until all pods of the ReplicaSet are ready. If neither is
+    /// possible, the step is manual.
     fn wait(&self, state: &str, condition: &str) -> Step {
         let pod = &self.member.pod;
         let step = Step::wait(format!("wait until the new pod {state}"));

@@ -183,8 +183,8 @@ impl JoinTemplate {
             Some(value) => json!({"name": STATE, "value": value}),
             None => json!({"name": STATE, "$patch": "delete"}),
         };
-        // Also remove the user's note that GitOps is suspended. It may be untrue by the next
-        // rebuild.
+        // Also remove the annotation with which the user has declared that GitOps is suspended.
+        // That may no longer be true at the next rebuild.
         let annotations = json!({BEFORE_REBUILD: null, GITOPS: null});
         let strategy = self.old.update_strategy.as_ref();
         // The StatefulSet has no partition, so `rollout status` only waits until the controller has
@@ -223,8 +223,9 @@ impl JoinTemplate {
     }
 }
 
-/// Whether etcd already starts with the cluster state `existing`. Fails with the reason if that is
-/// uncertain, or if it does not and setting [`STATE`] would not change that.
+/// Whether etcd already starts with the cluster state `existing`. `Ok(false)` means that setting
+/// the variable [`STATE`] will make it do so. Fails with the reason if the state is uncertain, or
+/// if that variable cannot change it.
 fn joins_already(container: &Container) -> Result<bool, &'static str> {
     let file = "ETCD_CONFIG_FILE";
     let mut files = values(container, "--config-file").chain(values(container, file));

@@ -30,8 +30,8 @@ const TRIES_MIN: usize = 20;
 /// repeatedly takes the first move that helps.
 const SEARCHED_MEMBERS_MAX: u32 = 32;
 
-/// In a large database, the search gives up after this many members that the scheduler cannot be
-/// steered to a better node. The same would happen to the remaining members.
+/// The search in a large database gives up once this many attempts to steer a member to a better
+/// node have failed, because the remaining members would fail in the same way.
 const UNSTEERED_MAX: usize = 32;
 
 /// The information about members that the caller provides to the search.
@@ -104,8 +104,8 @@ struct Tried {
 }
 
 impl Choice {
-    /// Whether the move improves on `before`. A move that needs a new volume counts only if it
-    /// takes the member out of all crowded domains.
+    /// Whether this move leaves the groups better placed than `before`. A move that needs a new
+    /// volume must also take the member out of all crowded failure domains.
     fn helps(&self, before: Outlook) -> bool {
         self.outlook < before && !(self.new_volumes && self.is_crowded)
     }
@@ -142,8 +142,9 @@ impl<'a> Search<'a> {
         Self { start, domains, groups, schedulers, members, moved, is_primary_moved, tries_left: 0 }
     }
 
-    /// Returns the moves in order. The list ends with the last move that reduces the number of
-    /// failures that would stop a database.
+    /// Runs the search, and returns the moves in the order in which to make them. Moves at the end
+    /// of the plan are dropped if they do not reduce the number of failures that would stop a
+    /// database.
     pub(crate) fn moves(mut self) -> Vec<Move> {
         let mut moves = Vec::new();
         let mut groups = self.standings(self.start);
@@ -253,10 +254,10 @@ impl<'a> Search<'a> {
         plan
     }
 
-    /// Turns a planned step into a move and its target node, or returns None if that fails. The
-    /// scheduler may choose any node that is as good as the planned one, unless that changes the
-    /// number of moves in `rest`, the remainder of the plan. If it chooses another node, `rest` is
-    /// planned anew.
+    /// Turns a planned step into a move, and returns it with the node on which the member will
+    /// land, or None if the member cannot be moved there. That node may differ from the planned one
+    /// if it is equally good. `rest`, the remainder of the plan, is then planned anew. If that
+    /// would change its length, the member is steered to the planned node instead.
     fn settle(&mut self, step: &Choice, rest: &mut Vec<Choice>) -> Option<(Move, NodeIndex)> {
         let choices = self.choices(&step.member, step.new_volumes);
         let planned = choices.iter().find(|choice| choice.nodes.contains(step.first))?;
@@ -277,10 +278,10 @@ impl<'a> Search<'a> {
         self.route(step, &NodeSet::from_iter([step.first]), false)
     }
 
-    /// Returns the move to the node that the scheduler would select among `wanted`, and that node.
-    /// Returns None if the member may not move, or cannot be steered there. Unless this is the last
-    /// move, later moves rely on that node. So, if possible, other nodes are closed to keep the
-    /// member on it, or at least in its failure domain.
+    /// Plans how to steer the member to one of the `wanted` nodes, and returns the move with the
+    /// node on which it will land. Returns None if the member may not move, or cannot be steered
+    /// there. Unless `is_last` is set, later moves rely on that node. So, if possible, other nodes
+    /// are closed to force the member onto it, or at least into its failure domain.
     fn route(&self, step: &Choice, wanted: &NodeSet, is_last: bool) -> Option<(Move, NodeIndex)> {
         let Choice { member: Candidate { pod, node: from, .. }, new_volumes, .. } = step;
         let (successor, view) = self.successor(pod, *new_volumes)?;

@@ -78,9 +78,9 @@ impl<'a> Schedulers<'a> {
                 favourites.first()?;
                 let node = best(&favourites, &vec![0; favourites.len()], &view, pod, 0);
 
-                // Closing nodes changes the limits that Quorate's stages apply, which this
-                // prediction does not model. So close all other feasible nodes too, if they are few
-                // enough.
+                // If some nodes are closed for a pod that Quorate schedules, close all other
+                // feasible nodes too, unless they are too many. Closing nodes changes Quorate's
+                // spreading limits, so the predicted node could otherwise be wrong.
                 let mut others = self.feasible(pod, &view);
                 others.remove(node);
                 if self.is_quorate(pod) && !closed.is_empty() && others.len() <= closings_left {

@@ -93,9 +93,10 @@ pub(super) fn release(
     let evict = Command::evict(&pod.key, pod.stored_uid());
     let evict_successor = Command::evict(&pod.key, None);
     let Some(claim) = grant.claims().next() else { return vec![evict] };
-    // The claims of a pending pod are deleted first. No budget can refuse its eviction, and it does
-    // not block their deletion unless its lost host has just returned. The eviction names no uid,
-    // because earlier commands may have replaced the pod.
+    // For a pending pod, delete the claims before the eviction. This is safe, because no
+    // PodDisruptionBudget can refuse to evict a pending pod. The pod blocks the deletion only if
+    // its lost host has just returned. The eviction has no uid precondition, because earlier
+    // commands may have replaced the pod.
     if pod.node_name.is_empty() {
         return [grant.delete_claims(!is_lost(view, pod)), vec![evict_successor]].concat();
     }

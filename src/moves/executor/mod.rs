@@ -27,8 +27,8 @@ use crate::planted::{Bug, planted};
 use crate::safety::{Clearance, Departure, Readiness, Restriction, Verdict, database_of};
 use crate::snapshot::{Member, PodInfo, View};
 
-/// The time limit for a phase to send its evictions. In this time, the phase has to be stored and
-/// the safety checks have to pass.
+/// How long a phase may take until it sends its evictions. Within this time, the Move's new phase
+/// has to be written to the API server, and the safety checks have to pass.
 const PREPARING_MAX: Duration = Duration::from_secs(45);
 /// How long the pods that are evicted to make room on the target may take to leave.
 const MAKING_ROOM_MAX: Duration = Duration::from_secs(10 * 60);
@@ -82,8 +82,8 @@ enum Eviction {
     Displacing,
     /// The member's eviction was sent, with this resource version as its precondition.
     Sent(Str),
-    /// The eviction may still take effect. Holds the time at which to send the next
-    /// [`Call::Fence`].
+    /// It is unknown whether the member's eviction will still take effect. Holds the time at which
+    /// to send the next [`Call::Fence`], which makes a late eviction fail.
     InDoubt(Instant),
     /// The caller is running commands instead of an eviction.
     Commands,
@@ -98,7 +98,7 @@ pub(crate) struct Observed<'a> {
     /// The uids of the other pods that are being evicted, although the view does not show it yet.
     pub away: &'a BTreeSet<Str>,
     pub readiness: &'a Readiness,
-    /// Whether the API server has the current phase.
+    /// Whether the Move's current phase has been written to the API server.
     pub is_stored: bool,
     pub now: Instant,
 }
@@ -108,8 +108,9 @@ pub(crate) trait Caller {
     /// Fails with the reason if the move is no longer wanted, or cannot succeed.
     fn check(&self, object: &api::Move, next: &Next) -> Result<(), String>;
 
-    /// Returns since when room has been held for the member, or None if a hold is not in place yet.
-    /// The default is for callers without holds. It returns a time long ago, so that nothing waits.
+    /// Returns the time at which room on the target was reserved for the member, or None if that
+    /// has not happened yet. Callers that reserve no room use this default, which returns a time
+    /// long ago, so that the eviction is not delayed.
     fn held_since(&self, _object: &api::Move) -> Option<Instant> {
         Some(Instant::default())
     }
@@ -456,7 +457,8 @@ impl Executor {
             CallResult::Refused { code: 404 | 409, cause } | CallResult::NotSent(cause) => {
                 self.cancel(&format!("the member was not evicted: {cause}"), now);
             }
-            // A proxy may have sent the eviction twice, and the duplicate can still succeed.
+            // Despite this refusal, the member may still be evicted: a proxy may have sent the
+            // request twice, and the duplicate can succeed.
             CallResult::Refused { cause, .. } => {
                 self.refusal = Some(cause);
                 self.eviction = Eviction::InDoubt(now);

@@ -60,9 +60,9 @@ pub(crate) fn is_back(
         && voters(&database).all(|member| Health::of(view, &member.pod, member.node).is_ready())
 }
 
-/// Whether a move keeps other running members from being moved to its target node. It does so while
-/// it is active, and after it has failed if a voter of its database is down on that node. The move
-/// of a pending member never does.
+/// Whether this move blocks its target node, so that no other running member may be moved there. An
+/// active move does. A failed move does if a voter of its database is down on that node. The move
+/// of a pending member never blocks its target.
 pub(crate) fn occupies_target(
     object: &api::Move,
     view: &View<'_>,
