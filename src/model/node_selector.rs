@@ -210,9 +210,10 @@ pub(crate) fn is_label_of_host(key: &str) -> bool {
 }
 
 impl NodeTerms {
-    /// A label that every matching node has, with its possible values. If there are several, the
-    /// one with the fewest values, and of these one that names a host. None
-    /// if some term does not require it.
+    /// Returns the key and the allowed values of a label that every matching node must have, from
+    /// an `In` requirement. Among several, it picks the one with the fewest values, and on a tie
+    /// one that names a host. Returns None unless the affinity has exactly one term, and that term
+    /// is valid and has an `In` requirement on a label.
     pub fn demanded_label(&self) -> Option<(&Str, &[Str])> {
         let [Ok(only)] = self.0.as_slice() else {
             return None;
