@@ -18,7 +18,9 @@ pub(crate) struct AdmissionRules {
     /// The kinds of admission objects that the daemon cannot list.
     unread: BTreeSet<Str>,
     enforced_since: BTreeMap<Str, Timestamp>,
-    /// Whether the API server is asked with a dry run before each eviction.
+    /// Whether the command checks with a dry run on the API server, before each eviction, that the
+    /// pod's replacement would be admitted. If so, Quorate does not have to guess whether Pod
+    /// Security, admission policies or webhooks would refuse that pod.
     pub has_dry_run: bool,
 }
 

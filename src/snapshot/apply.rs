@@ -45,8 +45,8 @@ pub enum Applied {
     Capacity {
         /// The old and the new CSIStorageCapacity. None if the object is unchanged or deleted.
         replaced: Option<Replaced<CapacityInfo>>,
-        /// Whether Quorate was subtracting new volumes from this object's capacity before the
-        /// change. The change may have ended that, because the driver's new report includes them.
+        /// Whether Quorate had reserved storage for new volumes against this CSIStorageCapacity
+        /// before the change. If so, the change may have released these reservations.
         settles_promises: bool,
     },
     Detached(AttachmentInfo),

@@ -45,7 +45,7 @@ impl Budgets {
     }
 
     /// Returns for each pod whether its eviction breaks a budget, if the pods before it are evicted
-    /// too. It counts as kube-scheduler's preemption does before Kubernetes 1.38.
+    /// too. It follows the rules of kube-scheduler's preemption before Kubernetes 1.38.
     pub fn are_broken_by(&self, pods: &[Arc<PodInfo>]) -> Vec<bool> {
         self.are_broken_in_release(pods, false)
     }

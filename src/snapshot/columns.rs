@@ -130,7 +130,8 @@ impl Columns {
         self.requested.len()
     }
 
-    /// Like [`Self::add`], but only for the resources whose position is `first` or higher.
+    /// Adds the requests of a pod to the sums of its node, but only in the columns from position
+    /// `first` on. Returns false if a sum overflowed and was capped.
     pub(super) fn add_from(&mut self, first: usize, node: NodeIndex, usage: &Usage) -> bool {
         let mut exact = true;
         for (resource, amount) in self.amounts(&usage.requested) {

@@ -6,8 +6,9 @@ use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, Quantity, Str};
 
 /// The resources whose limit can differ from their request.
 pub(crate) const SIZED: [&str; 3] = [CPU, MEMORY, EPHEMERAL_STORAGE];
-/// A pod with more containers than this gets no sizes at all. The sizes of so many containers fit
-/// into 16 KiB, which is the limit for each part of a pod in `api::size`.
+/// The most containers that a pod may have for their requests and limits to be stored. With more,
+/// none are stored. This keeps the list within 16 KiB, the limit that `api::size` sets for each
+/// part of a pod.
 const CONTAINERS_MAX: usize = 128;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -11,7 +11,8 @@ use crate::groups::{
 };
 use crate::model::{Labels, PodKey, Str};
 
-/// With this switch of CloudNativePG, a failover needs a replica that has all confirmed writes.
+/// The path of a boolean field in a CloudNativePG Cluster. If it is true, the operator fails over
+/// only to a replica that has all confirmed writes.
 const FAILOVER_QUORUM: &str = "spec.postgresql.synchronous.failoverQuorum";
 
 /// The custom resources of a cluster, by namespace and name. Objects of different kinds can have
@@ -26,15 +27,15 @@ pub(super) struct Settings {
     pub counting: Option<Counting>,
     pub apart_by: Option<Str>,
     pub facts: Vec<Fact>,
-    /// What is known or assumed about the copies of the data, given the custom resource. It
-    /// replaces the default assumption for this kind of database.
+    /// A note for reports on how the database replicates its data, based on the custom resource. It
+    /// replaces the default note for this kind of database.
     pub copies: Option<Fact>,
-    /// Why the rule may be wrong for this database, as a clause.
+    /// Why the quorum rule may be wrong for this database, worded as part of a sentence.
     pub doubt: Option<Str>,
     /// Whether other custom resources declare more members of the same database.
     pub is_partial: bool,
-    /// Whether the rule comes only from the settings of Ceph's pools. The rule and the racks in the
-    /// preset then prove nothing.
+    /// Whether the quorum rule comes only from the settings of Ceph's pools. The preset's rule and
+    /// racks then do not show which failures the database survives.
     pub is_of_pools: bool,
 }
 
@@ -66,8 +67,9 @@ impl Settings {
         self.copies = self.facts.first().cloned();
     }
 
-    /// Adds the number of copies, their topology label and any doubt that the custom resource
-    /// shows. If a policy states the rule, the custom resource does not override it.
+    /// Copies from a custom resource into these settings how many copies of the data there are,
+    /// which node label keeps them apart, and why the quorum rule may be wrong. If a policy states
+    /// the rule, only the label is copied.
     fn add_reading(&mut self, reading: Reading<'_>, base: &Definition) {
         const SOURCE: &str = "the custom resource";
         let is_open = !base.is_rule_of_policy;

@@ -18,8 +18,9 @@ pub(crate) struct Extenders {
     /// The latest answer for each pending pod, by its uid. Only the leader has answers.
     pub answers: FxHashMap<Str, ExtenderAnswer>,
     /// The uid of the pod that is being scheduled right now. This pod may use only the nodes that
-    /// the extenders have accepted. Between attempts, a pod may use any node that they have not
-    /// refused. Otherwise it would lose its hold on a node about which they were never asked.
+    /// the extenders have accepted. Any other pending pod may use every node that they have not
+    /// refused, so that it keeps room that is held for it on a node about which they were not
+    /// asked.
     pub deciding: Option<Str>,
 }
 

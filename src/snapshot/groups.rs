@@ -48,7 +48,7 @@ pub struct Groups {
     /// The groups of the pods that wait for a node.
     of_waiting: FxHashMap<Str, Arc<[Membership]>>,
     primaries: PerNode<u32>,
-    /// The pods that are counted in `primaries`, with their nodes.
+    /// The node of each pod that is currently counted as a primary, by the pod's uid.
     counted: FxHashMap<Str, NodeIndex>,
     peers: Peers,
     sizes: Sizes,
@@ -123,10 +123,10 @@ impl Groups {
         self.by_key.iter()
     }
 
-    /// Whether a group is not a requirement of a database. This is so if the group does not apply
-    /// (see `is_idle`), or if it is an unrecognized workload that only supports the database, such
-    /// as routers without data or a host for backups. The answer depends on other groups, so it is
-    /// computed on each call.
+    /// Whether a group can be left out of the requirements that its database must meet to serve.
+    /// This is so if its requirement does not apply or is implied by another (see `is_idle`), or if
+    /// it is an unrecognized workload that only supports the database, such as routers without data
+    /// or a host for backups. The answer depends on other groups, so it is computed on each call.
     pub fn is_helper(&self, key: &GroupKey) -> bool {
         if self.is_idle(key) {
             return true;

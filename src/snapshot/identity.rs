@@ -31,8 +31,8 @@ impl Identity {
         }
     }
 
-    /// Returns commands for a script that fail if the object has since changed or been recreated.
-    /// If the uid is not known, they at most check the object's namespace. `wait` is the
+    /// Returns shell commands that stop a script if the object has been changed or recreated since
+    /// it was read. If its uid is not known, they at most check its namespace. `wait` is the
     /// `kubectl wait` command for the object, and `group` is its API group.
     pub(crate) fn guards(&self, wait: &Command, group: &str, namespace: &str) -> Vec<Command> {
         let expect = |path, value: &dyn Display| wait.clone().expect(path, value);

@@ -20,7 +20,8 @@ use crate::model::{PodKey, Str};
 /// every failure domain anyway.
 const MEMBERS_MAX: usize = 64;
 
-/// The members without a pod on a node, by name, each with the node of its volume.
+/// The members that have no pod on a node, by name. Each has a node that its claim has selected, or
+/// that can reach its volume.
 type Places = BTreeMap<Str, (NodeIndex, ClaimedMember)>;
 
 impl<'a> View<'a> {
@@ -38,9 +39,10 @@ impl<'a> View<'a> {
         memberships.find(|memberships| !memberships.is_empty()).unwrap_or_default()
     }
 
-    /// Guesses the group of a claim that no preset recognizes: it is the group whose members have
-    /// claims with the same controller. If there are several, the claim with the most equal labels
-    /// decides.
+    /// Guesses the replica group of a claim that no preset recognizes. Among the members whose
+    /// claims have the same controller as `claim`, it picks the one whose claim shares the most
+    /// labels with `claim`, and returns a membership in that member's group. The list is empty if
+    /// there is no such member.
     fn membership_like_siblings(&self, claim: &ClaimInfo) -> Vec<Membership> {
         if claim.controller.is_empty() {
             return Vec::new();

@@ -20,9 +20,9 @@ pub(crate) struct Mobility {
     /// An annotation asks not to evict the pod.
     pub is_protected: bool,
     /// Whether the pod keeps Cluster Autoscaler from removing its node: its `safe-to-evict`
-    /// annotation is `false`, or it has neither that annotation nor a controller. The next field
-    /// says the same for Karpenter, from its `do-not-disrupt` annotation.
+    /// annotation is `false`, or it has neither that annotation nor a controller.
     pub blocks_cluster_autoscaler: bool,
+    /// Whether the pod's `do-not-disrupt` annotation keeps Karpenter from removing its node.
     pub blocks_karpenter: bool,
     /// Whether the pod has data in a `hostPath` or in a temporary volume. False for a stateless
     /// replica that is annotated as `safe-to-evict`.

@@ -166,7 +166,8 @@ const TOPOLOGY_KEYS_MAX: usize = 64;
 #[derive(Debug, Default)]
 struct TopologyCache {
     columns: FxHashMap<Str, Arc<TopologyColumn>>,
-    /// The label keys that some node has. All other keys share the empty column `nowhere`.
+    /// The label keys that at least one node has, computed on first use. A lookup of any other key
+    /// gets one shared, empty topology column.
     keys: Option<FxHashSet<Str>>,
     nowhere: Arc<TopologyColumn>,
     /// The nodes that lack each CSI driver. They are cached until a CSINode changes.
@@ -380,8 +381,8 @@ impl Snapshot {
         &self.namespaces
     }
 
-    /// Records a pending pod, so that the other pods of its controller can leave it room where its
-    /// volumes are.
+    /// Records a pod as pending. Other pods of the same controller can then leave room for it on
+    /// the nodes that reach its volumes.
     pub fn set_waiting(&mut self, pod: &Arc<PodInfo>) {
         let siblings = self.waiting.entry(manager(pod)).or_default();
         siblings.insert(pod.uid.clone(), pod.clone());

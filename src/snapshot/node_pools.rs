@@ -17,7 +17,8 @@ pub(crate) struct NodePools {
     pools: BTreeMap<Id, NodePool>,
     /// The status object of Cluster Autoscaler, which names neither zones nor nodes.
     status: Option<(Id, Scaling)>,
-    /// The nodes that Karpenter wants to replace, by their NodeClaims.
+    /// The names of the nodes that Karpenter wants to replace, by the name and uid of their
+    /// NodeClaim.
     drifted: BTreeMap<Id, Str>,
 }
 

@@ -8,8 +8,9 @@ use crate::api::hold::HOLD;
 use crate::model::{Labels, PodKey, Str};
 
 impl Snapshot {
-    /// Reserves a node for a pending pod. Hold pods are ignored, because a hold would keep its own
-    /// member off the node. Callers instead nominate a copy of the hold that has the member's name.
+    /// Reserves a node for a pending pod. Does nothing for a hold (a pod that only keeps room for a
+    /// database member), because its nomination would keep that member off the node. Callers
+    /// instead nominate a copy of the hold that has the member's name.
     pub fn nominate(&mut self, pod: Arc<PodInfo>, node: &Str) {
         if !pod.is_hold() {
             self.nominated.entry(node.clone()).or_default().insert(pod.uid.clone(), pod);

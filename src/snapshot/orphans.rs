@@ -16,8 +16,8 @@ use crate::model::{PodKey, Str};
 /// differs from the pod's name.
 const POD_NAME: &str = "statefulset.kubernetes.io/pod-name";
 
-/// The StatefulSet sizes for which ties (links to sibling StatefulSets) can differ. A larger
-/// StatefulSet has the same ties as one with 3 pods.
+/// The numbers of replicas that are tried for a missing StatefulSet, to infer what it shares with
+/// other StatefulSets of its database. More than 3 replicas give the same result as 3.
 const SIZES: [i32; 3] = [1, 2, 3];
 
 /// What can be inferred about the StatefulSet of a pod that has no owner reference.
@@ -25,7 +25,8 @@ const SIZES: [i32; 3] = [1, 2, 3];
 pub(crate) struct Orphan {
     /// A made-up reference to the StatefulSet. Its uid comes from [`uid_for_orphans`].
     pub set: OwnerReference,
-    /// What would link the StatefulSet to sibling StatefulSets, for each of the [`SIZES`].
+    /// The properties (such as a Service) that the StatefulSet may share with other StatefulSets of
+    /// its database. There is one list for each number of replicas in [`SIZES`].
     ties: [Vec<Tie>; SIZES.len()],
 }
 

@@ -27,7 +27,8 @@ struct PodGroupMembers {
     placed: usize,
 }
 
-/// A PodGroup whose pods get nodes only if at least `min_count` of them then have one.
+/// A PodGroup that is scheduled all or nothing: its pending pods get nodes only if at least
+/// `min_count` of its pods are placed as a result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Gang {
     /// How many pods must have a node.

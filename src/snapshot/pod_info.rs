@@ -106,9 +106,9 @@ pub struct HostPort {
     pub port: i32,
 }
 
-/// The type of the condition that a pod gets when it is about to be evicted. The next constant is
-/// the reason of that condition if a scheduler preempts the pod.
+/// The type of the condition that a pod gets when it is about to be evicted.
 pub const DISRUPTION_TARGET: &str = "DisruptionTarget";
+/// The reason in a pod's `DisruptionTarget` condition if a scheduler preempts the pod.
 pub const PREEMPTION_BY_SCHEDULER: &str = "PreemptionByScheduler";
 
 /// The empty spec that all bound pods share.

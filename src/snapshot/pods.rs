@@ -38,8 +38,8 @@ pub(super) enum PodSlots {
     Many(Box<FxHashSet<PodSlot>>),
 }
 
-/// The most slots that `PodSlots` stores inline. So many take no more memory than its variant with
-/// a boxed set.
+/// The most slots that `PodSlots` stores inline. Up to this number, the inline variant takes no
+/// more memory than the variant with a boxed set.
 const FEW: usize = 3;
 
 impl Pods {

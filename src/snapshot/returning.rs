@@ -20,9 +20,8 @@ pub(crate) struct Returning {
 }
 
 impl Returning {
-    /// Returns the time by which a pending pod is expected to get a node. From its creation, it
-    /// gets as long as a new node takes to start, and is considered stuck after that. Returns None
-    /// if its creation time is not known.
+    /// Returns the time after which a pending pod is considered stuck: its creation time plus the
+    /// time that a new node may take to start. Returns None if its creation time is not known.
     pub(crate) fn until(pod: &PodInfo) -> Option<Timestamp> {
         pod.creation_time().map(|time| later(time, NODE_START_MAX))
     }

@@ -25,10 +25,11 @@ pub(crate) struct Rollout {
     pub containers: Box<[ContainerSize]>,
     /// How long a new pod has to be ready before the next one is replaced.
     pub min_ready: Duration,
-    /// Pods with a lower ordinal are created from the current revision.
+    /// The lowest ordinal that a rolling update replaces. Pods with a lower ordinal are still
+    /// created from the old revision, `current_revision`.
     first_updated: u64,
-    /// This revision and `update_revision` are empty until the controller has observed the latest
-    /// spec.
+    /// The StatefulSet's `status.currentRevision`. Like `update_revision`, it is empty until the
+    /// controller has observed the latest spec.
     current_revision: Str,
     pub(super) update_revision: Str,
     /// `spec.updateStrategy` as JSON text, which needs less memory than a parsed value.

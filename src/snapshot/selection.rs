@@ -26,10 +26,10 @@ impl View<'_> {
         })
     }
 
-    /// Returns the most selective label that a node affinity requires, with its allowed values.
-    /// That is the label with the fewest allowed values if it names a host, and otherwise the label
-    /// with the most distinct values among the nodes. Returns None unless the affinity has exactly
-    /// one term, and that term has an `In` requirement.
+    /// Returns the label of a node affinity that narrows down the nodes most, with its allowed
+    /// values. It takes the label with the fewest allowed values if that label names a host.
+    /// Otherwise, it takes the label that has the most distinct values among the nodes. Returns
+    /// None unless the affinity has exactly one term, and that term has an `In` requirement.
     pub(crate) fn rarest_label<'t>(&self, terms: &'t NodeTerms) -> Option<(&'t Str, &'t [Str])> {
         let first = terms.demanded_label()?;
         if is_label_of_host(first.0) {

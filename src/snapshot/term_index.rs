@@ -18,11 +18,11 @@ pub enum TermKind {
     PreferredAntiAffinity,
 }
 
-/// The pods on one node that have a certain affinity term.
+/// A count of the pods on one node that have the same affinity term.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Carriers {
-    /// The number of these pods for a required term, or the sum of their weights for a preferred
-    /// term.
+    /// For a required term, the number of pods on the node that have the term. For a preferred
+    /// term, the sum of the weights that these pods give it.
     pub weight: i64,
     pods: i64,
 }
@@ -53,7 +53,8 @@ struct IndexedTerm {
 }
 
 impl Carriers {
-    /// Returns the change for one pod whose term has this weight. It is negative if the pod leaves.
+    /// Returns what to add to a node's count when one pod arrives whose affinity term has this
+    /// weight. If `comes` is false, the pod leaves, and the result is negated.
     pub(super) fn one(weight: i64, comes: bool) -> Self {
         let sign = if comes { 1 } else { -1 };
         Self { weight: weight.saturating_mul(sign), pods: sign }

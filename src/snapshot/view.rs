@@ -27,9 +27,9 @@ pub struct View<'a> {
     /// The overlay's pods with their nodes. The flag is true for an added pod, and false for a
     /// removed one.
     changes: Vec<(Arc<PodInfo>, NodeIndex, bool)>,
-    /// The groups of each pod in `changes`, computed on first use. They are cached because the
-    /// snapshot does not know the groups of pods that represent holds, and a burst of pending
-    /// members has hundreds of these.
+    /// The replica groups of each pod in `changes`, computed on first use. The cache matters when
+    /// many members are pending: the overlay then has hundreds of pods that only hold room for
+    /// them, and the snapshot does not store the groups of such pods.
     groups_of_changes: Vec<OnceCell<Vec<Membership>>>,
     /// The nodes that this view treats as cordoned.
     cordons: NodeSet,
@@ -224,8 +224,9 @@ impl<'a> View<'a> {
     }
 
     /// Returns the pod and this view as if the pod's data claims and ephemeral claims had been
-    /// deleted and created again. A new claim is removed from the pod unless its class is known to
-    /// wait for the first consumer, because its volume could be created anywhere.
+    /// deleted and created again. A new claim stays in the pod only if its class is known to be
+    /// `WaitForFirstConsumer`. Any other new claim is dropped, because its volume could be created
+    /// anywhere.
     pub(crate) fn with_new_volumes(mut self, pod: PodInfo) -> (PodInfo, Self) {
         let volumes = &self.snapshot.volumes;
         let replaced = self.snapshot.data_claims(&pod);
@@ -294,7 +295,8 @@ impl<'a> View<'a> {
                     && other.uid != pod.uid
                     && other.key != pod.key
             });
-            // In a dump, a member and its hold have the same name and node.
+            // Keep one pod of each name. In a dump, a member and the pod that holds room for it can
+            // both be nominated for this node under the member's name.
             let mut before: Vec<_> = before.cloned().collect();
             before.sort_by(|one, other| one.key.cmp(&other.key));
             before.dedup_by(|one, other| one.key == other.key);

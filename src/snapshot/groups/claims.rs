@@ -40,8 +40,9 @@ impl Groups {
         }
     }
 
-    /// Returns the names of the claims that `Catalogue::claim_set` puts into one group with
-    /// `claim`, including `claim` itself. Returns no names if the claim belongs to no group.
+    /// Returns the names of all claims that belong to the same replica group as `claim`, including
+    /// `claim` itself. `Catalogue::claim_set` decides which these are. Returns no names if the
+    /// claim belongs to no group.
     pub fn claims_beside(&self, claim: &ClaimInfo) -> impl Iterator<Item = &Str> {
         let set = self.set_of(claim);
         set.and_then(|set| self.claims.0.get(&set)).into_iter().flatten()
@@ -167,9 +168,10 @@ impl Snapshot {
             let volume = self.volumes.volume(&claim.volume);
             let source = match self.groups().replica_of_claim(&claim.key) {
                 Some((_, set, pod)) => set.source_of(&claim.key.name, &pod)?,
-                // An operator may clone the new claim from the same source. But the old claim names
-                // its source forever. So a VolumeSnapshot is ignored unless the volume is local:
-                // snapshots of cloud disks work in all zones, and must not block moves forever.
+                // No StatefulSet creates this claim, so assume that an operator would clone the new
+                // claim from the same source as the old one. Ignore a VolumeSnapshot as the source
+                // if the volume is known not to be local: snapshots of cloud disks work in all
+                // zones. A claim names its source forever, so the pod could otherwise never move.
                 None => claim.source.as_ref().filter(|source| {
                     *source.kind != *"VolumeSnapshot"
                         || volume.is_none_or(|volume| volume.is_local())

@@ -14,16 +14,18 @@ pub(super) struct Families {
     /// For each namespace and tie (such as a shared Service), the names and uids of the
     /// StatefulSets that have the tie.
     tied: BTreeMap<(Str, Tie), BTreeMap<Str, Str>>,
-    /// For each missing StatefulSet, what would link it to sibling StatefulSets, as derived from
-    /// its orphaned pods.
+    /// For each StatefulSet of which only orphaned pods exist, the properties (such as a Service)
+    /// that it may share with other StatefulSets of the same database.
     of_orphans: BTreeMap<PodKey, Vec<Tie>>,
     /// The uids of the StatefulSets that have joined or left a family of sibling StatefulSets.
     changed: Vec<Str>,
 }
 
 impl Families {
-    /// Finds the first of these ties (such as a Service) that several StatefulSets in the namespace
-    /// share, and returns its family. Returns None if no tie is shared.
+    /// Returns the family of a StatefulSet, which identifies the database that it forms with other
+    /// StatefulSets. `ties` are properties that they can have in common, such as a Service. The
+    /// first one that several StatefulSets in the namespace share decides. Returns None if none is
+    /// shared.
     pub fn of<'a>(&self, namespace: &Str, ties: &'a [Tie]) -> Option<&'a Family> {
         let is_shared = |tie: &&Tie| {
             self.tied.get(&(namespace.clone(), (*tie).clone())).is_some_and(|sets| sets.len() > 1)

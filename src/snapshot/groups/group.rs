@@ -30,8 +30,8 @@ pub struct Group {
     /// The number of addresses in the list of peers that the group's StatefulSets share. 0 without
     /// such a list, or if the group's rule is not `Rule::Majority`.
     pub(super) listed: u32,
-    /// A lower bound for the group's size while the next member is placed: see
-    /// [`Self::expect_third_voter`].
+    /// A lower bound for the group's size while a member is placed. It is 3 if
+    /// [`Self::expect_third_voter`] assumes that a third voter will follow, and otherwise 0.
     expected: u32,
     /// How many voters the custom resources ask for. None if that is not known.
     declared: Option<u32>,
@@ -111,9 +111,10 @@ impl Group {
         definition.terms.apart_by.as_ref().or(declared)
     }
 
-    /// Returns the node label whose values act as the racks of the database: that of `apart_by`.
-    /// Returns None if the members name two or more racks themselves, unless the rule comes from
-    /// Ceph's pools.
+    /// Returns the key of the node label by which the database keeps copies apart, so that each
+    /// value of the label acts as one of its racks. Returns None if there is no such label. Also
+    /// returns None if the members name two or more racks themselves, unless the quorum rule comes
+    /// from Ceph's pools.
     pub(crate) fn label_of_racks<'a>(&'a self, definition: &'a Definition) -> Option<&'a Str> {
         self.apart_by(definition).filter(|_| self.is_of_pools() || self.racks().len() < 2)
     }
@@ -136,8 +137,8 @@ impl Group {
         self.settings.as_ref().map_or(&[], |settings| &settings.facts)
     }
 
-    /// Returns a note on what is read, assumed or unknown about the copies of the data. Returns
-    /// None if there is no such note, or if a policy states the rule.
+    /// Returns a note for reports on how the database replicates its data, which may be known or
+    /// only assumed. Returns None if there is no such note, or if a policy states the quorum rule.
     pub(crate) fn doubt_about_copies<'a>(&'a self, definition: &'a Definition) -> Option<&'a Fact> {
         let declared = self.settings.as_ref().and_then(|settings| settings.copies.as_ref());
         declared.or(definition.terms.copies.as_ref()).filter(|_| !definition.is_rule_of_policy)
@@ -235,9 +236,10 @@ impl Group {
         (seen.max(named.min(MEMBERS_MAX)).max(self.expected), SizeSource::Ordinals)
     }
 
-    /// Expects a third voter if the group has the size 2 and can lose no voter. With two voters,
-    /// nothing would keep the second out of the first one's failure domain. This is meant for a
-    /// restore from a backup, which creates one pod at a time, so that a third voter is likely.
+    /// Raises the group's size from 2 to 3, if two voters could survive no failure. With the size
+    /// 2, nothing would keep the second voter out of the first one's failure domain. This is meant
+    /// for a restore from a backup, which creates one pod at a time, so that a third voter is
+    /// likely.
     pub(in crate::snapshot) fn expect_third_voter(&mut self, definition: &Definition) {
         if self.size(definition).0 == 2 && self.rule(definition, 2).tolerance(2) == 0 {
             self.expected = 3;
@@ -305,7 +307,9 @@ impl Group {
     /// Returns None unless an engine reads the settings of the members.
     fn most_stated(&self) -> Option<Arc<Definition>> {
         let placed = self.members.values().map(|member| &member.membership.definition);
-        // A policy can select the pods by a label that their template does not have.
+        // Use the template's definition only if it has the same source as that of the placed
+        // members. They can differ, because a policy can select pods by a label that their template
+        // lacks.
         let source = placed.clone().next().map(|first| &first.source);
         let planned = self.planned.iter().filter(|it| source.is_none_or(|own| *own == it.source));
         let all = planned.chain(placed.take(ASKED_MAX));
@@ -403,9 +407,10 @@ fn voting_set(member: &Member) -> Option<&Str> {
     member.pod.stateful_set().filter(|_| member.membership.voter)
 }
 
-/// Whether the pod's StatefulSet is `first`, or sorts before it. If a group has the StatefulSets
-/// `a` and `b`, this makes `a-0` the predicted primary, and not `b-0` too. Also true if the primary
-/// is not predicted by ordinal, the pod has no StatefulSet, or `first` is None.
+/// Whether a pod's StatefulSet may have the predicted primary: it is `first`, the group's
+/// alphabetically first StatefulSet, or sorts before it. So with the StatefulSets `a` and `b`, only
+/// `a-0` is predicted, and not `b-0` too. Also true if the primary is not predicted by ordinal, the
+/// pod has no StatefulSet, or `first` is None.
 fn is_first(pod: &PodInfo, membership: &Membership, first: Option<&Str>) -> bool {
     let own = pod.stateful_set().filter(|_| is_by_ordinal(membership));
     own.is_none_or(|own| first.is_none_or(|first| own <= first))

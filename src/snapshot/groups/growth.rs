@@ -171,9 +171,9 @@ impl Snapshot {
         !may_have_run && !voter.claims.iter().any(|claim| self.volumes.has_or_had_volume(claim))
     }
 
-    /// Of the members that only the custom resource asks for, returns how many are new and not
-    /// lost. One member is taken as lost for each unused claim that has or had a volume, and is
-    /// named like the voters' claims.
+    /// Returns how many new members the operator has yet to create. These are the members that are
+    /// missing from `voters` to reach `size`, less those that were lost. One member is taken as
+    /// lost for each unused claim that has or had a volume, and is named like the voters' claims.
     fn left_to_operator(&self, key: &GroupKey, size: u32, voters: &[Voter<'_>]) -> usize {
         let missing = (size as usize).saturating_sub(voters.len());
         let used: BTreeSet<&PodKey> = voters.iter().flat_map(|voter| &voter.claims).collect();

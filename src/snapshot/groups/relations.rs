@@ -126,9 +126,9 @@ impl Groups {
         name.is_some_and(|name| name.split('-').any(|word| READ_ONLY.contains(&word)))
     }
 
-    /// Whether the pods of a StatefulSet only support a database. They must have no volume for
-    /// data. They must also be a single pod, or belong to a Helm release in which other pods have
-    /// claims.
+    /// Whether a StatefulSet's group is a helper of a database, and stores no data. That is so if
+    /// none of its pods has a volume for data, and it either asks for a single pod or belongs to a
+    /// Helm release in which other pods have claims.
     pub(super) fn is_without_data(&self, key: &GroupKey, group: &Group) -> bool {
         // An engine recognizes every pod of its database that has data. So an unrecognized pod that
         // runs the engine's image has no data. That does not hold if an operator owns the pod,

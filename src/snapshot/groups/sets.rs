@@ -32,7 +32,8 @@ pub(super) struct Set {
     claims: Vec<ClaimName>,
     /// The claim templates that have a data source, by name.
     sources: Vec<(Str, DataSource)>,
-    /// The groups to which the StatefulSet's pods belong, with their number in each.
+    /// The groups to which the StatefulSet's pods belong, each with the number of members that the
+    /// StatefulSet adds to it.
     pub wanted: Vec<Wanted>,
 }
 

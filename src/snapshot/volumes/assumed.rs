@@ -18,9 +18,9 @@ pub(super) struct Assumed {
     by_volume: FxHashMap<Str, BTreeSet<Str>>,
     /// For each CSIStorageCapacity, the new volumes that are subtracted from its reported capacity.
     ledger: FxHashMap<PodKey, Vec<AssumedCapacity>>,
-    /// The resource versions of CSIStorageCapacity objects that did not change after a volume was
-    /// created, as with a thin pool. While an object keeps this version, further volumes are
-    /// subtracted from it only until they are created.
+    /// The CSIStorageCapacity objects that did not change after a volume was created, as with a
+    /// thin pool, each with its resource version. While an object keeps that version, Quorate stops
+    /// reserving storage for a new volume as soon as the volume exists.
     unmoved: FxHashMap<PodKey, Str>,
 }
 
@@ -120,10 +120,10 @@ impl Assumed {
         })
     }
 
-    /// Returns the bytes to subtract from a CSIStorageCapacity that has this resource version. They
-    /// are for the volumes that were decided while it had this version, and for the claims of pods
-    /// being bound that have no volume yet. A pod is included only if `counts` returns true for its
-    /// uid, and a shared claim is included once.
+    /// Returns the bytes of new volumes that a CSIStorageCapacity does not include yet. These are
+    /// the volumes that the scheduler chose while the object had `resource_version`, and those
+    /// still to be created for pods that are being bound. A pod is included only if `counts`
+    /// returns true for its uid, and a shared claim is included once.
     pub(super) fn taken(
         &self,
         capacity: &PodKey,
@@ -165,9 +165,9 @@ impl Assumed {
         self.ledger.contains_key(capacity)
     }
 
-    /// Drops the reservations for volumes that have existed for `time`. If a CSIStorageCapacity is
-    /// in `unmoved`, they are dropped as soon as the volumes exist. Returns whether any was
-    /// dropped, and when to call again.
+    /// Stops reserving storage for volumes that have existed for `time`. If their
+    /// CSIStorageCapacity has earlier failed to change after a new volume, it stops as soon as they
+    /// exist. Returns whether any reservation was dropped, and when to call again.
     pub(super) fn expire(
         &mut self,
         now: Instant,

@@ -39,8 +39,8 @@ struct Published {
 #[derive(Debug)]
 pub(in crate::snapshot) struct Reach {
     layout: u64,
-    /// The reachable positions of all nodes, one node after another. `starts` has each node's
-    /// offset.
+    /// The lists of all nodes, concatenated. A node's list has the positions of the
+    /// CSIStorageCapacity objects that it can reach, and begins at its offset in `starts`.
     positions: Vec<usize>,
     starts: Vec<usize>,
     /// For each CSIStorageCapacity, whether more than one node can reach it.
@@ -197,8 +197,8 @@ impl<'a> FreeStorage<'a> {
         let Published { info, volume_max, bytes } = &self.published[position];
         let taken = self.taken[position];
         let bytes = bytes.map(|bytes| bytes.saturating_sub(taken));
-        // While no storage is reserved, only the published maximum limits a volume, as in
-        // kube-scheduler.
+        // The free bytes limit the size of a volume only while Quorate has reserved some of this
+        // storage. Otherwise only the published maximum does, as in kube-scheduler.
         let left = bytes.filter(|_| taken != 0).unwrap_or(i64::MAX);
         FreeCapacity { info, bytes, volume_max: volume_max.map(|max| max.min(left)) }
     }

@@ -75,9 +75,9 @@ impl ClaimInfo {
         !self.volume.is_empty() && self.bind_completed
     }
 
-    /// Whether the claim is unbound and has a data source or a selector. Its volume is then assumed
-    /// to be filled with data by a populator or by Velero's data mover, which can take hours. Both
-    /// tools read the selected node only once.
+    /// Whether the claim's volume is probably still to be filled with data, which can take hours.
+    /// This is assumed if the claim is unbound and has a data source (for a populator) or a
+    /// selector (for Velero's data mover). Both tools read the claim's selected node only once.
     pub(crate) fn awaits_data(&self) -> bool {
         !self.is_bound() && (self.source.is_some() || self.selector.is_some())
     }

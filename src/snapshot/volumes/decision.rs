@@ -7,7 +7,7 @@ use crate::model::{PodKey, Str};
 /// What has to be done so that one claim of a pod can be used on the pod's node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ClaimDecision {
-    /// The claim is bound to an existing volume.
+    /// The claim is to be bound to an existing volume.
     Bind {
         claim: PodKey,
         volume: Str,
@@ -17,7 +17,7 @@ pub enum ClaimDecision {
         #[serde(default)]
         written: bool,
     },
-    /// A new volume is provisioned for the claim, where this node can reach it.
+    /// A new volume is to be provisioned for the claim, in a place that `node` can reach.
     Provision {
         claim: PodKey,
         node: Str,

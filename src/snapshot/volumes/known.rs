@@ -8,9 +8,9 @@ use crate::model::{PodKey, Str};
 use crate::snapshot::PodInfo;
 
 impl Volumes {
-    /// Returns the pod without the claims that are unbound, or whose claim or volume the snapshot
-    /// lacks. A running pod has its volumes, but a dump can be incomplete. Missing objects must not
-    /// keep the pod off any node.
+    /// Returns the pod with only those claims that are bound, and that the snapshot has together
+    /// with their volume. A dump can be incomplete, and a missing object must not keep a running
+    /// pod off any node.
     pub fn with_known_claims(&self, pod: PodInfo) -> PodInfo {
         let is_known = |volume: &&PodVolume| {
             volume.claim().is_none_or(|(name, _)| {

@@ -107,8 +107,8 @@ impl Volumes {
         names.filter_map(|name| self.volume(name)).filter(|volume| !volume.is_for(claim))
     }
 
-    /// Whether the claim names a volume, or a volume's `claimRef` has the name of the claim. The
-    /// latter is also so if an earlier claim of this name has left the volume.
+    /// Whether the claim names a volume, or a volume's `claimRef` has the name of the claim. So
+    /// this is also true if a deleted claim of the same name has left a volume behind.
     pub(crate) fn has_or_had_volume(&self, claim: &PodKey) -> bool {
         self.claim(claim).is_some_and(|claim| !claim.volume.is_empty())
             || self.claimed.get(claim).is_some_and(|volumes| !volumes.is_empty())

@@ -85,7 +85,8 @@ impl ClassInfo {
         self.serves_assuming(labels, false)
     }
 
-    /// Like `serves`, but a requirement on a label that the node lacks evaluates to `if_missing`.
+    /// Whether the class's `allowedTopologies` allow a volume for a node with these labels. A
+    /// requirement on a label that the node lacks evaluates to `if_missing`.
     pub(crate) fn serves_assuming(&self, labels: &Labels, if_missing: bool) -> bool {
         let holds = |term: &TopologySelectorTerm| {
             term.match_label_expressions.iter().all(|rule| {
