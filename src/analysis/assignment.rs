@@ -8,7 +8,8 @@ use crate::groups::admission::{BREAK_GLASS_LABEL, NAMESPACE_LABEL};
 use crate::model::Selector;
 use crate::snapshot::{PodInfo, View};
 
-/// Recognizes the pods of databases, also before they exist.
+/// Recognizes the pods that belong to databases, including pods that the API server has not created
+/// yet.
 pub(crate) struct DatabasePods {
     /// Selectors for pods that mount a member's claim before the member does. These pods are
     /// recognized by their labels, because the claim may not be known yet.

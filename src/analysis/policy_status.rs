@@ -95,8 +95,9 @@ impl PolicyProblem {
                 true => Source::ClusterPolicy(policy.name.clone()),
                 false => Source::Policy(policy.name.clone()),
             };
-            // No group follows the policy. That is not a problem if the policy still applies to the
-            // pods that it selects, and their group follows the policy of its other members.
+            // No group follows this policy. Report that as a problem, unless the policy does apply
+            // to the first pod that it selects. In that case, the pod's group just follows the
+            // policy of its other members.
             let other = other_policy(view, policy, spec);
             if other != Some(own) {
                 return Some(other.map_or(Self::NoPods, Self::Overridden));

@@ -21,7 +21,8 @@ pub(crate) struct Verdict {
 }
 
 impl Verdict {
-    /// Rates the databases of a map. One that the input declares without its pods is rated unknown.
+    /// Rates each database in `map`. A database that the input declares without its pods is rated
+    /// unknown.
     pub(crate) fn of(map: &Map, health: &MapHealth) -> Self {
         let left_out = health.left_out.iter().map(|name| (name.clone(), (Rating::Unknown, false)));
         Self::sum(left_out.chain(map.databases.iter().map(|part| {
@@ -56,7 +57,8 @@ impl Verdict {
         found.map(|(name, _)| name.clone()).collect()
     }
 
-    /// How many working databases can lose no member, wherever they run.
+    /// Returns the number of working databases that stop if they lose any member, so that no
+    /// placement can make them safe.
     pub(crate) fn never_tolerant(&self) -> usize {
         self.ratings.values().filter(|rating| **rating == (Rating::Fragile, true)).count()
     }

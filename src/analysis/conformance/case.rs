@@ -125,7 +125,8 @@ pub struct RecordedCandidate {
 /// A rejection of the pod itself, which holds for all nodes.
 #[derive(Debug, Deserialize)]
 pub struct RecordedRejection {
-    /// The name of the plugin. Empty if only several plugins together reject the pod.
+    /// The name of the plugin that rejects the pod. Empty if no single plugin does, but several do
+    /// in combination.
     #[serde(default)]
     pub plugin: Str,
     pub code: Code,

@@ -86,7 +86,8 @@ impl Default for ConformanceReport {
 }
 
 impl ConformanceReport {
-    /// Adds another report, whose differences come after ours.
+    /// Adds the counts and differences of `other` to this report. Its differences are listed after
+    /// the existing ones.
     pub fn merge(&mut self, other: Self) {
         self.compared += other.compared;
         self.mismatches += other.mismatches;

@@ -1,4 +1,5 @@
-//! Models what operators do during a drain to let a member leave although its budget refuses.
+//! Models how an operator lets a member leave a drained node although a PodDisruptionBudget refuses
+//! the eviction, for example by a switchover.
 
 use std::collections::BTreeSet;
 

@@ -21,8 +21,9 @@ pub(crate) fn next_scheduler<'a>(snapshot: &'a Snapshot, pod: &'a Pod) -> &'a St
     written.unwrap_or(&pod.spec.scheduler_name)
 }
 
-/// Returns a copy of `pod` without a node, and with `spec`, which comes from another pod of the
-/// same StatefulSet. The copy keeps the claims that are named after `pod`, such as `data-db-0`.
+/// Returns a copy of `pod` that has no node, and whose spec is replaced by `spec`, the spec of
+/// another pod of the same StatefulSet. The copy keeps the claims that are named after `pod`, such
+/// as `data-db-0`.
 pub(crate) fn with_spec(pod: &Pod, spec: &PodSpec) -> Pod {
     let old = &pod.spec;
     let mut spec = PodSpec { node_name: Str::default(), ..spec.clone() };

@@ -56,7 +56,7 @@ pub(crate) struct Outcome {
     pub changes: Overlay,
 }
 
-/// Pods that their budgets keep on a node.
+/// Pods that stay on a drained node because their PodDisruptionBudgets refuse the evictions.
 pub(crate) struct Held {
     pub node: NodeIndex,
     /// The indexes in the `BudgetIndex` of the budgets that refuse the evictions.
@@ -123,8 +123,8 @@ impl<'c, 'a> Course<'c, 'a> {
         course.finish(nodes)
     }
 
-    /// Whether nothing is left to simulate, because all waiting members wait until the drained
-    /// nodes are back.
+    /// Whether the simulation can end, because every member that waits for a safer node would keep
+    /// waiting until the drained nodes have rebooted.
     fn awaits_reboot(&self) -> bool {
         let outlasts = |reboot| self.report.waits.iter().all(|wait| wait.seconds >= reboot);
         self.forecast.is_idle() && self.variation.reboot_seconds.is_some_and(outlasts)
@@ -148,8 +148,8 @@ impl<'c, 'a> Course<'c, 'a> {
         report.waits.retain(|wait| !pending.contains(&wait.pod));
 
         let groups_of = |pod: &PodInfo| view.memberships(pod).into_iter().map(|group| group.key);
-        // If the API server refuses a member's replacement, an interrupted database counts as
-        // stopped, because neither a new node nor an uncordon brings it back.
+        // Move a database from `interrupted` to `stops` if the API server refuses to create a
+        // member's replacement. Neither a new node nor an uncordon would end that outage.
         for group in self.forecast.refused().flat_map(|(pod, _)| groups_of(pod)) {
             report.stops.extend(report.interrupted.take(&group.to_string()));
         }
@@ -196,7 +196,9 @@ impl<'c, 'a> Course<'c, 'a> {
             {
                 break;
             }
-            // kubectl goes on to the next node while pods still start, or wait for a safer one.
+            // Let time pass only if no remaining pod of this node could be evicted. Otherwise,
+            // kubectl continues at once, even while replacement pods still start or wait for a
+            // safer node.
             let is_stalled = leaving.is_empty() && !left.is_empty();
             let events = if is_stalled { self.forecast.wait() } else { self.forecast.advance() };
             if !self.note(events) && leaving.is_empty() {
@@ -269,9 +271,9 @@ impl<'c, 'a> Course<'c, 'a> {
         })
     }
 
-    /// Records that the operator has made another member the primary. An operator promotes only a
-    /// ready member, so if the drain has moved members of the database, one of them counts as ready
-    /// again.
+    /// Records a switchover away from `primary`. An operator promotes only a ready member. So if
+    /// the drain has already moved members of this database, the simulation assumes that one of
+    /// them is ready again.
     fn note_switchover(&mut self, primary: &PodInfo) {
         self.replaced.insert(primary.uid.clone());
         let groups = self.drains.dependents.groups.get(&primary.uid).into_iter().flatten();
@@ -307,8 +309,8 @@ impl<'c, 'a> Course<'c, 'a> {
         let mut pending = Vec::new();
         for pod in leaving {
             self.missing.insert(pod.uid.clone(), pod.clone());
-            // Without a working kubelet, the pod stays Terminating. Only a ReplicaSet replaces it
-            // anyway.
+            // On a node that is not ready, an evicted pod stays Terminating. The simulation assumes
+            // that only a ReplicaSet replaces such a pod, and that other controllers wait for it.
             if has_kubelet || pod.is_of("ReplicaSet") {
                 self.forecast.remove(pod);
                 let returns = self.is_replaced(pod) && self.forecast.recreate(pod);

@@ -56,8 +56,9 @@ impl<'a> LonghornCopies<'a> {
         Some(format!("the node has the last copy of {}, so {KEEPS_BUDGET}", names(volumes)?))
     }
 
-    /// Returns a warning about the volumes whose copies could all be on the drained nodes, because
-    /// they have at most `nodes` copies in unknown places.
+    /// Returns a warning that Longhorn may block the drain of `nodes` nodes. It names the volumes
+    /// that have at most that many copies, in unknown places, so that all copies could be on the
+    /// drained nodes. Returns None if there is no such volume.
     pub(crate) fn warning(&self, nodes: usize) -> Option<String> {
         let volumes =
             self.unlocated.iter().copied().filter(|volume| {

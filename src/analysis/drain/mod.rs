@@ -59,9 +59,10 @@ impl<'a> Drains<'a> {
         }
     }
 
-    /// Simulates the drain in many orders. Returns the steps of the worst order, with the harm that
-    /// any order does to databases: a drain that hangs in one order can stop a database in another.
-    /// If a `copy` of the cluster is given, the drain is simulated only once.
+    /// Simulates the drain with many eviction orders, and returns the report of the worst one. The
+    /// report also lists the databases that the other orders harm, because a drain that hangs in
+    /// one order can stop a database in another. If a `copy` of the cluster is given, as for a
+    /// large drain, only one order is simulated.
     pub(crate) fn worst(&self, nodes: &[NodeIndex], copy: Option<Snapshot>) -> DrainReport {
         let is_large = copy.is_some();
         let outcomes: Vec<Outcome> = match is_large {

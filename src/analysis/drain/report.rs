@@ -28,9 +28,9 @@ pub struct DrainReport {
     /// Whether the drain continues only after somebody unseals the moved members, as in Vault. This
     /// does not make a CI check fail.
     pub waits_for_unsealing: bool,
-    /// The databases that lose a member and keep serving according to their quorum rule, although a
-    /// fact behind that rule is unknown. The value names that fact. This does not make a CI check
-    /// fail.
+    /// The databases that lose a member and should keep serving, but for which Quorate could not
+    /// confirm a fact behind the quorum rule. Each value names the missing fact. These entries do
+    /// not make a CI check fail.
     pub unknown: BTreeMap<String, String>,
     /// Whether evicted pods would stay pending, but Karpenter manages one of the drained nodes and
     /// may add a node for them.
@@ -47,7 +47,8 @@ pub struct DrainReport {
     /// Whether the result depends on the order of the pods, or on the choice among equal nodes. If
     /// so, the report shows the worst result.
     pub depends_on_chance: bool,
-    /// Whether the drain is blocked in the reported order, but completes in another one.
+    /// Whether the drain is blocked with the eviction order that this report shows, but completes
+    /// with another order.
     pub may_complete: bool,
     /// The members that Quorate schedules, and for which no safe node has room.
     pub without_safe_room: Vec<String>,

@@ -107,8 +107,9 @@ impl<'a> Dependents<'a> {
 }
 
 impl Absences {
-    /// Records the eviction of a member. If earlier evictions had used up its budget, the drain
-    /// must have waited for one of those members, so that member counts as ready again.
+    /// Records that a member is evicted, and may not be ready from now on. If earlier evictions had
+    /// used up its PodDisruptionBudget, this eviction had to wait until one of those members was
+    /// ready again, so one of them is recorded as ready.
     pub(super) fn add_evicted(&mut self, uid: &Str, budgets: &BudgetIndex<'_>) {
         self.gone.insert(uid.clone());
         let places = budgets.of_pod(uid);
@@ -125,8 +126,8 @@ impl Absences {
     }
 }
 
-/// Whether this missing fact could mean that the database needs a member that, according to its
-/// quorum rule, it can lose.
+/// Whether this missing fact casts doubt on the conclusion that the database survives the loss of
+/// one member.
 fn bears_on_one_member(gap: &Gap) -> bool {
     matches!(
         gap,

@@ -29,15 +29,14 @@ enum Impact {
     Wait,
     Command,
     PendingPod,
-    /// A rolling update is continued or rolled back, and no healthy member restarts because of
-    /// that.
+    /// The change continues or rolls back a rolling update, without restarting a healthy member.
     Update,
-    /// The advice only asks a person to look for pods that can leave a node. It stops nothing
-    /// itself.
+    /// The change only asks a person to look for pods that can leave a node, and so disrupts no pod
+    /// by itself.
     Search,
     NewNode,
     OtherPods,
-    /// A rule becomes weaker, or members restart.
+    /// The change weakens a placement rule, or restarts members of a database.
     Members,
     OtherNodes,
     Data,
@@ -125,9 +124,9 @@ pub(super) fn unblock(
         let tried = proposals.into_iter().filter_map(|it| tried(question, pod, verdict, it, copy));
         found.extend(tried.map(|it| (it.advice.effort, suggestion(question, pod, verdict, it))));
     }
-    // Name the node that is closest to fitting if no advice was found. Also do so if all advice
-    // gives up the data, and several plugins refuse each node that reaches the volume. Repairing
-    // such a node is better than losing the volume.
+    // As a fallback, name the node that is closest to fitting. This applies if no advice was found.
+    // It also applies if all advice would discard the pod's volume, and several plugins refuse each
+    // node that reaches it: repairing such a node is better than losing data.
     let is_barred = home.as_ref().is_some_and(|home| have_several_causes(home, verdicts));
     if found.iter().all(|(effort, _)| is_barred && *effort == Effort::Volume) {
         let effort = if home.is_some() { Effort::Node } else { Effort::Unknown };
@@ -169,9 +168,9 @@ fn narrower(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Impact, Su
     Some((if restarts_others { Impact::Members } else { Impact::PendingPod }, change))
 }
 
-/// Tests a proposal to add a node on a copy of the cluster. If the pod would not fit on the new
-/// node, returns the proposal with its fallback text, or None if it has no fallback. In all other
-/// cases, returns the proposal with its own text.
+/// Checks a proposal to add a node, by trying that node in a copy of the cluster. Returns the
+/// proposal if the pod would fit there, or if it proposes no new node. Otherwise, returns it with
+/// its fallback text (`otherwise`), or None if it has no such text.
 fn tried(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -187,8 +186,9 @@ fn tried(
     Some(proposal)
 }
 
-/// If the first change is to add a node, and moving a pod would remove the same cause, merges the
-/// two into one change. It then has commands, which adding a node does not.
+/// Merges two changes into "add a node, or move a pod", if adding a node is the first change and
+/// moving a pod would solve the same problem. The merged change has the commands of the move,
+/// because adding a node has none.
 fn join_alternatives(found: &mut Vec<(Impact, SuggestedChange)>) {
     let Some((Impact::NewNode, first)) = found.first() else { return };
     let moving = found

@@ -75,8 +75,8 @@ fn terminating(view: &View<'_>, claim: &ClaimInfo) -> ClaimProblem {
     ClaimProblem { cause, step }
 }
 
-/// Advice for a claim that does not exist. The pod is normally not a StatefulSet's, because a
-/// StatefulSet creates its claims.
+/// Returns the advice for a pod whose claim does not exist. This rarely happens to the pods of a
+/// StatefulSet, which creates their claims itself.
 fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
     let PodKey { namespace, name } = claim;
     let cause = format!("its claim {name} does not exist");
@@ -154,8 +154,8 @@ fn problem(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<ClaimPro
                 ),
             })
         }
-        // No StorageClass is known, which may be an omission of the dump. But if a default class
-        // existed, the claim would name it.
+        // The input has no StorageClasses, perhaps because the dump omits them. A claim without a
+        // class still shows that the cluster has no default class, or the claim would name it.
         None if classes.is_empty() => Some(match claim.class.is_empty() {
             true => ClaimProblem {
                 cause: format!("claim {name} has no StorageClass, and none was found"),

@@ -37,8 +37,8 @@ pub(super) fn delay(
     Some(SuggestedChange { nodes, ..change })
 }
 
-/// If Quorate has sent an event that this pod is delayed in one phase, returns advice that quotes
-/// it.
+/// Returns advice that quotes Quorate's newest event about a delay in scheduling this pod, or None
+/// if there is no such event.
 pub(super) fn phase(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     let event = newest_event(question, pod, DELAYED)?;
     // Ignore an event that is older than the pod. It is about an earlier pod with the same name.

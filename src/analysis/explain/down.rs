@@ -13,7 +13,8 @@ use crate::steps::{Action, Command, Step};
 
 /// The plugin name under which reports show this advice, although no plugin gives it.
 const HEALTH: &str = "Health";
-/// Vault and OpenBao keep the labels `NAME-sealed` and `NAME-initialized` of their pods current.
+/// The servers, Vault and OpenBao, that publish their state in labels of their own pods, such as
+/// `vault-sealed` and `vault-initialized`.
 const SEALING_SERVERS: [&str; 2] = ["vault", "openbao"];
 
 /// Returns why the pod with this uid is down, or None if it works or has no node.
@@ -131,8 +132,9 @@ fn missing_driver(view: &View<'_>, pod: &PodInfo, node: &Str) -> Option<Suggeste
     Some(SuggestedChange::new(HEALTH, cause, vec![Step::inspect(text, drivers)], 0))
 }
 
-/// Returns why the pod's containers are not ready. It also looks for an event that a kubelet has
-/// rejected a pod of this name, because the rejected pod itself is replaced at once.
+/// Returns a message that says why the pod's containers are not ready. If the pod has no container
+/// status yet, the message may quote a kubelet's rejection of a pod with the same name. A rejected
+/// pod is replaced at once, so only the event shows the rejection.
 fn why_not_ready(question: &ExplainQuestion<'_>, pod: &PodInfo) -> String {
     let has_report = !question.pod.status.container_statuses.is_empty();
     let rejection = question.objects.events.iter().rfind(|event| {

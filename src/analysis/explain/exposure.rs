@@ -1,4 +1,5 @@
-//! Whether a member makes its database unsafe on its node, and what kept it from a safe one.
+//! Finds out whether a member's node puts its database at risk, and why the member did not get a
+//! safe node.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,7 +19,8 @@ use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 pub(crate) struct Exposure {
     pub level: Str,
     pub domain: Str,
-    /// False if the rule of the database is in doubt.
+    /// Whether the domain certainly has too many members. False if the database's quorum rule is in
+    /// doubt.
     pub is_certain: bool,
     /// The other domains of the level, in which the pod would be safe. If `domain` is a declared
     /// domain, these are the hosts outside it.
@@ -29,7 +31,8 @@ pub(crate) struct Exposure {
     pub reasons: Vec<Reason>,
 }
 
-/// Tries the pod on different nodes, to see the effect on one of its groups. `view` lacks the pod.
+/// Places a pod on different nodes as a test, to see which domains would then have too many members
+/// of `group`. `view` is the cluster without the pod.
 struct Trial<'a> {
     view: &'a View<'a>,
     domains: &'a FailureDomains,

@@ -225,7 +225,8 @@ pub(crate) fn explain_with_copy(
         let booked = holds::booked_room(question, &info);
         unblock.extend(booked.or_else(|| delays::delay(question, &info, feasible.len())));
     } else if question.node.is_none() && unblock.iter().all(|it| it.plugin == scheduler::FIELD) {
-        // The only problem is an absent scheduler, so also show any wait that follows once it runs.
+        // The pod's only problem is that its scheduler does not run. Also explain whether the pod
+        // would wait for a safer node once the scheduler runs.
         unblock.extend(waits::wait(question, &info));
     }
     unblock.splice(..0, holds::in_the_way(question, &info, !feasible.is_empty()));
@@ -330,8 +331,8 @@ fn suggestions(
     };
     found.extend(for_nodes(question, attempt, copy));
 
-    // If the pod fits on a node, the filters' advice has not considered a rollback, so do that
-    // here.
+    // Add the advice to roll back an update, for a pod that fits on a node but has another
+    // obstacle. For a pod that fits nowhere, `for_nodes` has already considered a rollback.
     let first = found.first().filter(|_| !feasible.is_empty());
     if let Some((place, back)) = first.and_then(|first| rollback::beside(question, pod, first)) {
         found.insert(place, checked(back));

@@ -22,9 +22,10 @@ const NAME: &str = "(new node)";
 pub(crate) struct ClusterCopy(RefCell<Option<Snapshot>>);
 
 impl ClusterCopy {
-    /// Whether the pod would fit on the new node that `plugin` advises, which is tried as a copy of
-    /// the node `new.like`. If `new.is_better`, a refusal by `plugin` itself is ignored. Returns
-    /// true without a trial if the input lacks the Node object to copy.
+    /// Whether the pod would fit on a new node that `plugin` advises adding. The trial uses a copy
+    /// of the existing node `new.like`. With `new.is_better`, the real new node would differ from
+    /// that copy in what `plugin` checks, so a refusal by `plugin` is ignored. Returns true without
+    /// a trial if the input lacks the Node object to copy.
     pub(super) fn fits(
         &self,
         question: &ExplainQuestion<'_>,

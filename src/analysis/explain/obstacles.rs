@@ -82,7 +82,8 @@ fn pods_that_keep_away(
         NODE => "add a node".to_owned(),
         domain => format!("add a node in another {domain}"),
     } + &that_has(pod);
-    // Offer to shrink the database only if no node is temporarily away.
+    // Suggest running fewer members only if no node is temporarily unavailable, because such a node
+    // may come back and take the pod.
     let table = view.nodes();
     let fewer = PendingMember::of(view, question.presets, pod)
         .filter(|_| table.present().iter().all(|node| Absence::of(table.info(node)).is_none()))

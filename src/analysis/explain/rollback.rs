@@ -51,10 +51,13 @@ pub(super) fn after_start(
     Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, steps, nodes) })
 }
 
-/// For a pod that fits on a node, returns the advice to roll back, and its position in the list of
-/// advice: 0 is before `first`, and 1 is after it. The position is 0 if the update has probably
-/// caused the obstacle: it names an absent scheduler other than Quorate, or the API server refuses
-/// the pod after a change of its resources or PriorityClass. Returns None if no rollback helps.
+/// Returns the advice to roll back an update, for a pod that fits on a node but has another
+/// obstacle, which the advice `first` addresses. Returns None if no rollback helps.
+///
+/// The number is the rollback's position in the list of advice: 0 is before `first`, and 1 is after
+/// it. It is 0 if the update has probably caused the obstacle: the new template names an absent
+/// scheduler other than Quorate, or the API server refuses the pod after a change of its resources
+/// or PriorityClass.
 pub(super) fn beside(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

@@ -27,12 +27,13 @@ pub(crate) struct StoppedDatabase {
     pub groups: Vec<String>,
 }
 
-/// The absent members without which a running member's database has no quorum.
+/// The members that are down or missing, and whose absence leaves the database of a running pod
+/// without a quorum.
 pub(super) struct GonePeers {
     /// Their names as text, such as `db-1 and db-2`.
     pub names: String,
-    /// The argument for the next `quorate why`: an absent member, or the database if none has a
-    /// pod.
+    /// The name that the advice suggests passing to `quorate why` next: that of an absent member,
+    /// or of the database if no absent member has a pod.
     pub first: String,
 }
 

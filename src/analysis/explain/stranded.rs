@@ -17,8 +17,9 @@ const FIT: &str = "NodeResourcesFit";
 /// The most claims that a message names. Members rarely have more than data, a log and backups.
 const CLAIMS_NAMED_MAX: usize = 3;
 
-/// If the pod only lacks room near a volume that was never used, says so in `changes`. Where
-/// possible, also puts advice first that gets the pod a new volume, if necessary on a new node.
+/// Adjusts `changes` for a pod that is pending only because the nodes that reach its never-used
+/// volume are full. The advice about room then names that cause. Where possible, advice to give the
+/// pod a new volume, if necessary on a new node, is put first.
 pub(super) fn prefer_new_volume(
     question: &ExplainQuestion<'_>,
     Attempt { pod, verdicts, .. }: &Attempt,
@@ -59,9 +60,9 @@ pub(super) fn prefer_new_volume(
     changes.insert(0, first.checked(question, replay));
 }
 
-/// Returns the steps that give the pod a new volume. If the only objection is that no other member
-/// is known to be able to restore the data, returns a manual step. For any other objection, returns
-/// None.
+/// Returns the steps that give the pod a new volume. If the safety check cannot confirm that other
+/// members could restore the data, returns one manual step instead. Returns None if the replacement
+/// is ruled out for another reason.
 fn new_volume(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

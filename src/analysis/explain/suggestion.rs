@@ -43,7 +43,7 @@ impl SuggestedChange {
         }
     }
 
-    /// Describes the change by its purpose instead of its steps.
+    /// Replaces the text that summarizes this change with `change`. The steps stay the same.
     pub(super) fn titled(self, change: String) -> Self {
         Self { change, ..self }
     }

@@ -39,9 +39,10 @@ impl TakenDomains {
         let hosts: NodeSet = others().map(|member| member.node).collect();
         let feasible: NodeSet = feasible.iter().copied().collect();
         FailureDomains::of(view, &Topology::default()).levels.iter().find_map(|level| {
-            // A domain counts if the spreading plugins reject all of it. It also counts if no node
-            // in it fits and they reject a node without a member. If they reject only the members'
-            // own hosts, the rest of the zone is refused for other reasons.
+            // Blames spreading for keeping the pod out of a domain in two cases: the spreading
+            // plugins reject all its nodes, or no node in it fits and they reject at least one node
+            // that has no member. If they reject only the members' own hosts, the other nodes of
+            // the domain are refused for other reasons.
             let is_rejected = |domain: &Domain| {
                 let nodes = || level.column.nodes(*domain).iter().copied();
                 nodes().all(|node| rejected.contains(node))

@@ -66,9 +66,9 @@ pub(super) fn held_volume(
     Some(SuggestedChange::new("VolumeAttachment", cause, vec![step], 0))
 }
 
-/// Returns the placed pods of the Deployment's other ReplicaSets, with their nodes. Returns None if
-/// `pod` belongs to no Deployment, or if the Deployment's other placed pods are already fewer than
-/// its replicas.
+/// Returns the old pods in a Deployment's update: the placed pods of other ReplicaSets than that of
+/// `pod`, with their nodes. Returns None if `pod` belongs to no Deployment, or if the Deployment,
+/// not counting `pod`, already has fewer placed pods than `spec.replicas`.
 pub(super) fn old_pods<'a>(
     question: &ExplainQuestion<'a>,
     pod: &PodInfo,

@@ -63,8 +63,8 @@ pub(super) fn verdicts(
         prepared.narrow(view, &mut inside);
         let mut passing = inside.clone();
         found.iter().for_each(|verdict| passing.difference_with(&verdict.nodes));
-        // If PreFilter has limited the pod to some nodes, blame the remaining ones on the plugins
-        // that set the limit.
+        // PreFilter plugins can limit the pod to certain nodes. Report the nodes outside that limit
+        // as refused by those plugins, unless another plugin already refuses them.
         let mut outside = present.clone();
         outside.difference_with(&inside);
         found.iter().for_each(|verdict| outside.difference_with(&verdict.nodes));

@@ -277,8 +277,9 @@ pub(super) fn refusal_there(
     }
 }
 
-/// Whether the advice to add a node beside the volume is useless: a rule would refuse that node
-/// too, or the plugin that refuses the nodes there has more exact advice.
+/// Whether to drop the advice to add a node where the pod's volume is. It is dropped if the pod's
+/// affinity or spread rules would refuse the new node too, or if the plugin that refuses the
+/// existing nodes there gives more exact advice.
 pub(super) fn is_place_taken(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,

@@ -39,8 +39,8 @@ use crate::waiting::Landing;
 /// unknown. Each pod that leaves or starts can retry all stuck ones, so the work could grow
 /// quadratically. The value is a judgement between running time and unknown answers.
 const RETRIES_MAX: usize = 2_000;
-/// A wait up to this long can end before other evicted pods are recreated, because those may take
-/// as long to stop: it is Kubernetes' default termination grace period.
+/// The longest wait for a safer node that may end before other evicted pods are recreated. It
+/// equals Kubernetes' default termination grace period, which those pods may need to stop.
 const SHORT_WAIT_SECONDS: u64 = 30;
 
 /// The input of a forecast: the present cluster, and models of its controllers and schedulers.
@@ -201,12 +201,12 @@ impl Forecast<'_> {
         view.cordoning(&self.closed).with_disrupted(&self.absent)
     }
 
-    /// Whether only the end of a wait can still change anything.
+    /// Whether no pod is queued or starting. Members may still be waiting for a safer node.
     pub(crate) fn is_idle(&self) -> bool {
         self.queue.is_empty() && self.starting.is_empty()
     }
 
-    /// How often a scheduler has run.
+    /// Returns how many times this forecast has run a scheduler for a pod.
     pub(crate) fn placements(&self) -> usize {
         self.placements
     }
@@ -346,7 +346,8 @@ impl Forecast<'_> {
         Some(Event::Returns { pod: old, landing: Box::new(landing) })
     }
 
-    /// Finishes the start of these pods. Each is ready only if the pod that it replaces was.
+    /// Marks these replacement pods as started on their nodes. Each becomes ready only if the pod
+    /// that it replaces was ready.
     fn start(&mut self, pods: Vec<(Successor, NodeIndex)>) -> Vec<Event> {
         let mut events = Vec::new();
         for (Successor { old, new, .. }, node) in pods {

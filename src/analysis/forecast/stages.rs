@@ -82,8 +82,9 @@ impl Forecast<'_> {
         let Scheduling { domains, schedulers, .. } = self.scheduling;
         let mut open = open.clone();
         open.difference_with(&self.scheduling.refused_by_policy(new, view));
-        // Tell the scheduler the pod's old node only if a hold would record it: the pod has a
-        // claim, and that node still works.
+        // The real scheduler knows a pod's previous node only while it holds room there for the
+        // pod. So pass the old node only if such a hold could exist: the pod has a claim, and the
+        // node still works.
         let works =
             view.nodes().find(&old.node_name).is_some_and(|node| self.working.contains(node));
         let old_node = (old.has_claims() && works).then_some(&old.node_name);

@@ -178,7 +178,8 @@ impl<'s, 'a> Planner<'s, 'a> {
     }
 }
 
-/// Answers as the replay does, except that a member that has already moved may not move again.
+/// Passes the questions of the search for moves on to `self.replay`, but forbids a second move of a
+/// member that this plan has already moved.
 impl Members for Planner<'_, '_> {
     fn successor<'v>(
         &self,

@@ -228,8 +228,8 @@ impl PlanWriter<'_, '_> {
         // For each set of groups, the cluster state after its commands so far. It becomes None
         // after a move that a person has to make, and the later moves then get no commands.
         let mut progress: BTreeMap<&[GroupKey], Option<Progress>> = BTreeMap::new();
-        // The nodes whose room the plan counts on, but that a person first has to move a member
-        // off.
+        // The nodes that a member leaves by a move that has a manual step or no commands. Later
+        // moves may need the room there, which is free only once a person has made that move.
         let mut unsettled = BTreeSet::new();
         let mut targets = BTreeSet::new();
 

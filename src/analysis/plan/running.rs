@@ -29,7 +29,8 @@ pub(crate) struct RunningMove {
     pub object: api::Move,
     /// The change of roles, such as a switchover. None if the member moves to another node instead.
     pub roles: Option<RoleChange>,
-    /// Whether all members with a node have answered `--ask`.
+    /// Whether the option `--ask`, which queries the databases themselves, got an answer from every
+    /// placed voter of the group.
     pub is_answered: bool,
     /// The permission to delete the member's claims. None if the member keeps its volumes.
     grant: Option<Grant>,
@@ -132,8 +133,8 @@ impl RunningMove {
         snapshot.pod(uid).or_else(|| snapshot.groups().get(&self.group)?.waiting.get(uid)).cloned()
     }
 
-    /// Whether no node has the pod that was to leave. A replacement with the same name does not
-    /// count.
+    /// Whether the pod that this move evicts has left its node. It is identified by its uid, so a
+    /// replacement with the same name is not mistaken for it.
     pub(crate) fn has_left(&self, question: &PlanQuestion<'_>) -> bool {
         question.view.snapshot().pod(&self.object.spec.pod_uid).is_none()
     }

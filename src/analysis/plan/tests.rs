@@ -59,7 +59,7 @@ fn plan_for(objects: &Objects) -> Plan {
     plan_with(objects, "{}")
 }
 
-/// Nodes with two CPUs, in the zones of their first letters.
+/// Builds nodes with two CPUs each. The first letter of a name is the zone, so `a1` is in zone `a`.
 fn nodes(names: &[&str]) -> Vec<api::Node> {
     let built = names.iter().map(|name| {
         let labels = [("kubernetes.io/hostname", *name), (ZONE, &name[..1])];
@@ -68,7 +68,7 @@ fn nodes(names: &[&str]) -> Vec<api::Node> {
     built.collect()
 }
 
-/// A member of a ZooKeeper that its StatefulSet creates, with one CPU.
+/// Builds a ZooKeeper pod on `host` that belongs to the StatefulSet `cluster` and requests one CPU.
 fn member(cluster: &str, number: usize, host: &str) -> PodBuilder {
     let labels = [("app", cluster), ("kind", "ZookeeperMember"), ("release", cluster)];
     let pod = pod(&format!("{cluster}-{number}")).labels(&labels).requests(&[("cpu", "1")]);
@@ -240,7 +240,8 @@ fn settled(seed: u64) -> Objects {
         if !pod.spec.node_name.is_empty() {
             continue;
         }
-        // A new member has no data yet, so that it can move freely.
+        // Remove the volumes of a pod that has an unbound claim. It has no data yet, so it can move
+        // freely.
         if objects.persistent_volume_claims.iter().any(|claim| {
             let is_own = |volume: &api::Volume| {
                 let claimed = volume.persistent_volume_claim.as_ref();

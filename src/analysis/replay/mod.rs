@@ -249,8 +249,8 @@ impl<'a> Replay<'a> {
         if is_replaced {
             successor.volumes = Arc::default();
         }
-        // Assume that the pod stays on its node if it still fits there, and either has a new volume
-        // there or gets a change whose effect on its spec is unknown.
+        // Assume that the restarted pod stays on its node, if it still fits there, in two cases: an
+        // earlier step gave it a new volume there, or the change to its spec is not known.
         let stays = is_replaced || patch.is_none();
         let landing = if stays && self.framework.fits(&successor, &view, node) {
             Some(node)

@@ -18,8 +18,8 @@ pub(super) fn spread<Zone: Ord>(
     zones: &[Zone],
 ) -> Vec<usize> {
     options.iter().for_each(|hosts| loads[hosts[0]] = loads[hosts[0]].saturating_sub(1));
-    // The graph's nodes are numbered in this order: databases, hosts, zones, the sink. A zone is
-    // numbered by its last host.
+    // The graph's vertices are numbered in this order: databases, hosts, zones, the sink. Within
+    // the zones' range, a zone has the index of its last host.
     let last_hosts: BTreeMap<&Zone, usize> = zones.iter().zip(0..).collect();
     let host_node = |host: usize| options.len() + host;
     let zone_node = |host: usize| host_node(zones.len()) + last_hosts[&zones[host]];

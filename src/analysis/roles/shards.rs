@@ -10,8 +10,9 @@ const LAYOUTS_MAX: usize = 2_000;
 type Domain = (usize, usize);
 /// The indexes of two members that exchange their roles. The first is a replica.
 type Exchange = (usize, usize);
-/// The cost of a layout, where less is better: the number of domains whose failure stops the
-/// cluster, and then the number of masters that domains have too many.
+/// The cost of an assignment of roles, where less is better. The first number counts the domains
+/// whose failure stops the cluster. The second breaks ties: it adds up, over all domains, the
+/// masters beyond the number that the cluster can lose.
 type Cost = (usize, usize);
 
 /// A master, or a replica that can take over.

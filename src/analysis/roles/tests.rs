@@ -1,4 +1,5 @@
-//! Compares the searches with all layouts of small clusters.
+//! Tests the searches for better roles against a search that tries every assignment of roles in
+//! small clusters.
 
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};

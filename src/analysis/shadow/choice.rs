@@ -26,8 +26,8 @@ pub(super) struct Choice<'a> {
     pub pod: &'a PodInfo,
     /// The node that the other scheduler has chosen.
     pub actual: NodeIndex,
-    /// The pod's claims whose volumes were created for `actual`, and would have followed another
-    /// choice.
+    /// The pod's claims whose volumes were provisioned for the node `actual`. Had another node been
+    /// chosen, they would have been provisioned for that node.
     pub new_claims: &'a [PodKey],
 }
 
@@ -52,8 +52,8 @@ impl Choice<'_> {
             _ => (ours, Safer::Neither),
         });
 
-        // The pod's own new volume may have used up the storage of its node, so that the node now
-        // seems full. Quorate could have chosen that node too.
+        // The node `actual` may seem to lack storage only because the pod's own new volume has used
+        // it up. In that case, Quorate could have chosen that node too.
         let took_last_storage =
             || !framework.fits(pod, &unbound, actual) && framework.fits(pod, view, actual);
         match compared {

@@ -84,8 +84,9 @@ impl Members {
         };
         let as_placed = Verdict::of_groups(&standings(&real, State::Placement), domains);
 
-        // A database counts as untried only if a wait could have made it safe. That is not so if no
-        // placement is safe, as in a cluster with two zones.
+        // Count an at-risk database as `untried` only if Quorate might have made it safe by waiting
+        // or preempting for a member. That excludes a database for which no placement is safe, as
+        // in a cluster with two zones.
         let is_open = |group: &GroupStanding<'_>| {
             let is_untried = |part: &GroupStanding<'_>| {
                 part.pods.voters().any(|member| self.untried.contains(&member.pod.key))

@@ -44,7 +44,8 @@ pub(crate) struct Shadow {
     new_claims: BTreeSet<PodKey>,
     /// The bound pods that wait for their comparison, in the order in which they were bound.
     queue: VecDeque<BoundPod>,
-    /// The pods that fitted nowhere at the first try, with the time of the second.
+    /// The pods that fitted on no node in their first comparison, each with the time at which it is
+    /// compared again.
     refused: VecDeque<(Instant, BoundPod)>,
     members: Members,
     finished: Vec<Comparison>,
@@ -173,8 +174,9 @@ impl Shadow {
             return;
         }
 
-        // Also compare a pod that was never seen pending. The `PodScheduled` condition sets it
-        // apart from a pod that was created with a `nodeName`, which lacks that condition at first.
+        // Also compare a pod that is already bound when it is first seen, if it has the
+        // `PodScheduled` condition. A pod that was created with a `nodeName`, and so was never
+        // scheduled, lacks that condition at first.
         let was_missed = known.is_some_and(|cache| cache.pod(uid).is_none())
             && pod.condition("PodScheduled").is_some()
             && self.queue.iter().all(|queued| queued.pod.uid != *uid);

@@ -59,7 +59,7 @@ impl Cluster {
         self.see(Event::upsert(pod.on(node).build()));
     }
 
-    /// As with `WaitForFirstConsumer`, the member has its zonal volume before it is bound.
+    /// Binds a member to `node`. Its zonal volume is created first, as with `WaitForFirstConsumer`.
     fn bind_member(&mut self, ordinal: u32, node: &str) {
         let name = format!("data-{ordinal}");
         let disk = volume(&name).class("disks").of(&name, &name).reached_from(ZONE, &[&node[..1]]);

@@ -32,8 +32,9 @@ impl Profiles {
         Self { parity: framework(Base::Parity), database: framework(Base::Database) }
     }
 
-    /// Asserts that both profiles find a node for the pod, or neither does. Returns a node that
-    /// `database` allows, and adds the number of nodes that the other profile allows to `parity`.
+    /// Asserts that the profiles `database` and `parity` both find a node for the pod, or both find
+    /// none. Returns a node that `database` allows. The argument `parity` is a counter, which grows
+    /// by the number of nodes that the profile `parity` allows.
     fn check(&self, pod: &PodInfo, snapshot: &Snapshot, parity: &mut usize) -> Option<String> {
         let view = snapshot.view();
         // An error in the filters counts as no feasible node, for both profiles.

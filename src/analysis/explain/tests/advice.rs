@@ -167,7 +167,7 @@ fn cases_of_nodes() -> Vec<Case> {
             pod: pod("p")
                 .scheduler_name("quorate")
                 .with(|pod| pod.spec.resource_claims = vec![Default::default()]),
-            // Quorate does not run in this cluster.
+            // This cluster has no running Quorate, so hand the pod to kube-scheduler.
             follow: |_, pod| {
                 pod.spec.resource_claims.clear();
                 pod.spec.scheduler_name = "default-scheduler".into();

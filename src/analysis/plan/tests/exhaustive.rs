@@ -19,12 +19,12 @@ type Placement = BTreeMap<Str, (NodeIndex, bool)>;
 struct Everything<'a> {
     trial: Trial<'a>,
     domains: FailureDomains,
-    /// Knows which moves are safe.
+    /// The safety check that decides whether a member may move.
     replay: Replay<'a>,
 }
 
 impl Everything<'_> {
-    /// Calls `ask` in a cluster in which these members have moved.
+    /// Applies the moves in `placement` to the trial cluster, calls `ask`, and undoes the moves.
     fn with<T>(&mut self, placement: &Placement, ask: impl FnOnce(&mut Self) -> T) -> T {
         let today = self.replay.view;
         let name = |node| today.nodes().name(node).clone();
