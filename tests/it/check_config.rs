@@ -1,42 +1,14 @@
 //! Runs `quorate check-config` and checks its output and exit code.
 
-use std::path::Path;
-use std::process::Command;
-
-use serde_json::Value;
-
-struct Ended {
-    code: Option<i32>,
-    stdout: String,
-    stderr: String,
-}
-
-fn check_config(arguments: &[&str]) -> Ended {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-    command.arg("check-config").args(arguments);
-    let output = command.current_dir(env!("CARGO_MANIFEST_DIR")).output().unwrap();
-    Ended {
-        code: output.status.code(),
-        stdout: String::from_utf8(output.stdout).unwrap(),
-        stderr: String::from_utf8(output.stderr).unwrap(),
-    }
-}
-
-/// Checks a file with this text. Its name ends with `name`.
-fn check_text(name: &str, text: &[u8]) -> Ended {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    std::fs::write(&path, text).unwrap();
-    check_config(&[path.to_str().unwrap()])
-}
+use crate::command::{refused, run, saved, saved_as};
 
 #[test]
 fn the_shipped_configuration_is_printed_as_text_and_as_json() {
-    let text = check_config(&["config/quorate.yaml"]);
-    assert_eq!((text.code, &*text.stderr), (Some(0), ""));
-    assert!(text.stdout.contains("- schedulerName: quorate\n"), "{}", text.stdout);
-    let json = check_config(&["config/quorate.yaml", "--output", "json"]);
-    assert_eq!((json.code, &*json.stderr), (Some(0), ""));
-    let json: Value = serde_json::from_str(&json.stdout).unwrap();
+    run("check-config config/quorate.yaml", &[])
+        .quiet()
+        .exits(0)
+        .prints("- schedulerName: quorate\n");
+    let json = run("check-config config/quorate.yaml --output json", &[]).quiet().exits(0).json();
     assert_eq!(json["schema"], "quorate.dev/check-config/v1");
     assert_eq!(json["profiles"][0]["queueSort"], "PrioritySort");
 }
@@ -44,8 +16,7 @@ fn the_shipped_configuration_is_printed_as_text_and_as_json() {
 #[test]
 fn a_file_of_kube_scheduler_is_read_as_it_is() {
     for name in ["kubeadm", "multi-profile", "multi-point", "removed-plugins"] {
-        let ended = check_config(&[&format!("tests/config/{name}.yaml"), "--output", "json"]);
-        assert_eq!((ended.code, &*ended.stderr), (Some(0), ""), "{name}");
+        run("check-config --output json", &[&format!("tests/config/{name}.yaml")]).quiet().exits(0);
     }
 }
 
@@ -53,8 +24,8 @@ fn a_file_of_kube_scheduler_is_read_as_it_is() {
 fn the_profile_of_kube_scheduler_gets_a_warning_unless_both_share_a_lease() {
     let check = |fields: &str, warns: bool| {
         let head = "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration";
-        let ended = check_text("competing.yaml", format!("{head}\n{fields}").as_bytes());
-        assert_eq!((ended.code, ended.stdout.contains("compete")), (Some(0), warns), "{fields}");
+        let file = saved(&format!("{head}\n{fields}"));
+        run("check-config", &[&file]).exits(0).says_if(warns, "compete");
     };
     check("", true);
     check("profiles: [{schedulerName: quorate}]", false);
@@ -85,8 +56,8 @@ fn bad_input_ends_with_2_and_one_line_that_names_file_field_and_value() {
     ];
     for (name, lines, expected) in cases {
         let file = format!("{name}.yaml");
-        let ended = check_text(&file, format!("{head}{lines}").as_bytes());
-        assert_eq!((ended.code, &*ended.stdout), (Some(2), ""), "{name}");
+        let ended = refused("check-config", &[&saved_as(&file, format!("{head}{lines}"))]);
+        assert_eq!(ended.stdout, "", "{name}");
         assert_eq!(ended.stderr.lines().count(), 1, "{}", ended.stderr);
         let text = format!("{file}: {expected}");
         assert!(ended.stderr.contains(&text), "{} lacks {text}", ended.stderr);
@@ -95,10 +66,10 @@ fn bad_input_ends_with_2_and_one_line_that_names_file_field_and_value() {
 
 #[test]
 fn a_file_that_cannot_be_read_ends_with_2() {
-    let missing = check_config(&["tests/config/missing.yaml"]);
-    assert_eq!((missing.code, missing.stderr.lines().count()), (Some(2), 1));
+    let missing = refused("check-config tests/config/missing.yaml", &[]);
+    assert_eq!(missing.stderr.lines().count(), 1);
     assert!(missing.stderr.contains("tests/config/missing.yaml: "), "{}", missing.stderr);
-    let binary = check_text("binary.yaml", &[0xff, 0xfe, 0x00]);
-    assert_eq!((binary.code, binary.stderr.lines().count()), (Some(2), 1));
-    assert_eq!(check_config(&[]).code, Some(2));
+    let binary = refused("check-config", &[&saved_as("binary.yaml", [0xff, 0xfe, 0x00])]);
+    assert_eq!(binary.stderr.lines().count(), 1);
+    refused("check-config", &[]);
 }

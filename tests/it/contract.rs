@@ -2,25 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Command;
 
 use serde_json::Value;
 
-use crate::command::quorate;
-
-fn json(output: &Output) -> Value {
-    let text = String::from_utf8_lossy(&output.stdout);
-    serde_json::from_str(&text).unwrap_or_else(|e| {
-        panic!("{e}: {text}\n{}", String::from_utf8_lossy(&output.stderr));
-    })
-}
-
-/// Writes a file with this name.
-fn file(name: &str, text: &str) -> String {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    std::fs::write(&path, text).unwrap();
-    path.to_str().unwrap().to_owned()
-}
+use crate::command::{Answer, json, refused, run, saved_as};
 
 const CLUSTER: &str = r#"
 apiVersion: v1
@@ -70,12 +56,12 @@ items:
 
 #[test]
 fn the_quickstart_always_gives_the_same_output() {
-    let run = || quorate(&["simulate", "simulations/quickstart", "--output", "json"]);
-    let first = run();
-    let second = run();
-    assert_eq!(first.status.code(), Some(0));
+    let simulate = || run("simulate simulations/quickstart --output json", &[]);
+    let first = simulate();
+    let second = simulate();
+    first.exits(0);
     assert_eq!(first.stdout, second.stdout);
-    let report = json(&first);
+    let report = first.json();
     assert_eq!(report["schema"], "quorate.dev/simulate/v1");
     assert_eq!((&report["placed"], &report["pending"]), (&18.into(), &0.into()));
     assert_eq!(report["decisionsHash"].as_str().unwrap().len(), 16);
@@ -120,9 +106,7 @@ struct Golden {
 }
 
 fn check_golden(folder: &Path, expected: Golden) {
-    let output = quorate(&["simulate", folder.to_str().unwrap(), "--output", "json"]);
-    assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stderr));
-    let report = json(&output);
+    let report = run("simulate --output json", &[folder.to_str().unwrap()]).exits(0).json();
     assert_eq!((&report["placed"], &report["pending"]), (&expected.pods.into(), &0.into()));
     let bound = expected.claims;
     let made =
@@ -217,8 +201,8 @@ fn full_disks_get_no_more_pods_even_if_their_driver_does_not_report_it() {
     let driver = "  - apiVersion: storage.k8s.io/v1\n    kind: CSIDriver\n    \
                   metadata: { name: lvm }\n    spec: { storageCapacity: true }\n";
     let run = |name: &str, text: &str| {
-        let dump = file(name, text);
-        let report = json(&quorate(&["simulate", "--snapshot", &dump, "--output", "json"]));
+        let dump = saved_as(name, text);
+        let report = json("simulate --snapshot", &[&dump]);
         assert_eq!((&report["placed"], &report["pending"]), (&2.into(), &1.into()), "{report:#}");
         let mut nodes: Vec<_> = report["pods"].as_array().unwrap().iter().collect();
         nodes.retain(|pod| pod["node"] != "");
@@ -263,8 +247,8 @@ fn existing_volumes_and_ephemeral_volumes_are_bound() {
         "storageClassName: local\n            access",
     );
     let text = [&sets, &*local("a", "n1"), &local("b", "n2"), &local("c", "n2"), class, scratch];
-    let dump = file("disks-local.yaml", &text.concat());
-    let report = json(&quorate(&["simulate", "--snapshot", &dump, "--output", "json"]));
+    let dump = saved_as("disks-local.yaml", text.concat());
+    let report = json("simulate --snapshot", &[&dump]);
     assert_eq!((&report["placed"], &report["pending"]), (&4.into(), &0.into()), "{report:#}");
     let claims = report["claims"].as_array().unwrap();
     let mut rows: Vec<_> = claims
@@ -284,10 +268,8 @@ fn existing_volumes_and_ephemeral_volumes_are_bound() {
 
 #[test]
 fn all_pending_pods_of_a_dump_are_scheduled_or_get_a_reason() {
-    let dump = file("cluster.yaml", CLUSTER);
-    let output = quorate(&["simulate", "--snapshot", &dump, "--output", "json"]);
-    assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stderr));
-    let report = json(&output);
+    let dump = saved_as("cluster.yaml", CLUSTER);
+    let report = run("simulate --output json --snapshot", &[&dump]).exits(0).json();
     assert_eq!((&report["placed"], &report["pending"]), (&3.into(), &2.into()), "{report:#}");
     let pods = report["pods"].as_array().unwrap();
     let pod = |name: &str| pods.iter().find(|pod| pod["name"] == name).unwrap();
@@ -302,15 +284,14 @@ fn all_pending_pods_of_a_dump_are_scheduled_or_get_a_reason() {
     assert_eq!(reason, "persistentvolumeclaim \"data-0\" not found");
     assert_eq!(pod("claiming")["namespace"], "db");
 
-    let fail = quorate(&["simulate", "--snapshot", &dump, "--fail-on", "pending"]);
-    assert_eq!(fail.status.code(), Some(1));
+    run("simulate --fail-on pending --snapshot", &[&dump]).exits(1);
 }
 
 #[test]
 fn a_pending_pod_that_no_plugin_rejected_has_a_reason() {
     let refusal = |name: &str, text: &str| {
-        let dump = file(name, text);
-        let report = json(&quorate(&["simulate", "--snapshot", &dump, "--output", "json"]));
+        let dump = saved_as(name, text);
+        let report = json("simulate --snapshot", &[&dump]);
         assert_eq!(report["pending"], 1, "{report:#}");
         report["pods"][0]["refusals"].as_array().unwrap().clone()
     };
@@ -338,8 +319,8 @@ fn a_deployment_is_spread_by_default_and_reported_by_name() {
     let deployment = "---\nkind: Deployment\nmetadata: { name: web, namespace: shop }\nspec:\n  \
         replicas: 4\n  selector: { matchLabels: { app: web } }\n  template:\n    \
         metadata: { labels: { app: web } }\n    spec: { containers: [{ name: c }] }\n";
-    let dump = file("deployment.yaml", &(nodes.collect::<String>() + deployment));
-    let report = json(&quorate(&["simulate", "--snapshot", &dump, "--output", "json"]));
+    let dump = saved_as("deployment.yaml", nodes.collect::<String>() + deployment);
+    let report = json("simulate --snapshot", &[&dump]);
     let spread = &report["runs"][0]["spread"][0];
     assert_eq!((&spread["workload"], &spread["placed"]), (&"Deployment/web".into(), &4.into()));
     assert_eq!(spread["levels"]["host"], serde_json::json!({"domains": 4, "max": 1}));
@@ -349,27 +330,25 @@ fn a_deployment_is_spread_by_default_and_reported_by_name() {
 #[test]
 fn bad_input_exits_with_2_and_one_line_that_names_file_field_and_value() {
     let check = |arguments: &[&str], expected: &[&str]| {
-        let output = quorate(arguments);
-        let error = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {error}");
+        let Answer { stdout, stderr: error, .. } = refused("", arguments);
         for part in expected {
             assert!(error.contains(part), "{arguments:?}: {error} lacks {part}");
             let once = part.len() < 4 || part.starts_with("--") || error.matches(part).count() == 1;
             assert!(once, "{arguments:?}: {error} says {part} twice");
         }
-        assert!(output.stdout.is_empty(), "{arguments:?}");
+        assert!(stdout.is_empty(), "{arguments:?}");
     };
     check(&["simulate", "no-such-folder"], &["no-such-folder"]);
     let experiment = |name: &str, text: &str| {
         let head = "apiVersion: quorate.dev/v1alpha1\nkind: Experiment\n";
-        file(name, &format!("{head}{text}"))
+        saved_as(name, format!("{head}{text}"))
     };
     let field = experiment("field.yaml", "nodse: []\n");
     check(&["simulate", &field], &["field.yaml", "nodse"]);
     let count =
         experiment("count.yaml", "nodes: [{ name: a, count: 0, allocatable: { cpu: '1' } }]\n");
     check(&["simulate", &count], &["count.yaml", "nodes[0].count", "0", "expected"]);
-    let quantity = file(
+    let quantity = saved_as(
         "quantity.yaml",
         "kind: Node\nmetadata: { name: n1 }\nstatus: { allocatable: { cpu: 1x } }\n",
     );
@@ -379,11 +358,7 @@ fn bad_input_exits_with_2_and_one_line_that_names_file_field_and_value() {
 
 #[test]
 fn a_core_benchmark_always_makes_the_same_decisions() {
-    let run = || {
-        let size = ["--nodes", "60", "--pods", "30", "--placed", "90"];
-        let shape = ["bench", "core", "--shape", "group", "--output", "json"];
-        json(&quorate(&[&shape[..], &size[..]].concat()))
-    };
+    let run = || json("bench core --shape group --nodes 60 --pods 30 --placed 90", &[]);
     let first = run();
     let second = run();
     assert_eq!(first["bound"], 30, "{first:#}");
@@ -396,7 +371,7 @@ fn a_core_benchmark_always_makes_the_same_decisions() {
 fn a_core_benchmark_binds_all_members_even_in_a_full_cluster() {
     for shape in ["--shape=member", "--shape=local", "--shape=returning"] {
         let size = ["--nodes=60", "--pods=31", "--placed=90", "--full"];
-        let report = json(&quorate(&[&["bench", "core", shape, "-o", "json"], &size[..]].concat()));
+        let report = json(&format!("bench core {shape}"), &size);
 
         assert_eq!(report["bound"], 31, "{report:#}");
         let [p50, p99] = [50, 99].map(|p| report[format!("latencyP{p}Microseconds")].as_u64());
@@ -407,10 +382,10 @@ fn a_core_benchmark_binds_all_members_even_in_a_full_cluster() {
 #[test]
 #[ignore = "needs an optimized build"]
 fn recorded_decisions_of_kube_scheduler_are_the_same() {
-    let output = quorate(&["conformance", "tests/conformance", "--output", "json"]);
-    let report = json(&output);
+    let answer = run("conformance tests/conformance --output json", &[]);
+    let report = answer.json();
     assert_eq!(report["mismatches"], 0, "{:#}", report["differences"]);
-    assert_eq!(output.status.code(), Some(0));
+    answer.exits(0);
     assert!(report["compared"].as_u64().unwrap() > 10_000, "{report:#}");
     let because = report["skippedBecause"].as_object().unwrap();
     assert_eq!(because.keys().collect::<Vec<_>>(), ["resourceClaims", "selectedNode"]);

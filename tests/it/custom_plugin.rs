@@ -13,7 +13,7 @@ use std::time::{Duration, SystemTime};
 use k8s_openapi::api::core::v1::{Node, Pod};
 use serde_json::{Value, json};
 
-use crate::command::quorate;
+use crate::command::refused;
 use crate::control_plane::{ADMIN, Process, Signal, borrow, node, pod, wait_for};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
@@ -177,7 +177,7 @@ fn why_prints_the_advice_of_the_plugin() {
 fn check_config_checks_the_arguments_of_the_plugin() {
     let valid = config("valid", 80);
     assert!(run(&["check-config", &valid]).status.success());
-    assert_eq!(quorate(&["check-config", &valid]).status.code(), Some(2));
+    refused("check-config", &[&valid]);
 
     let refused = run(&["check-config", &config("invalid", 101)]);
     let error = String::from_utf8_lossy(&refused.stderr);

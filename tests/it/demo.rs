@@ -2,49 +2,41 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
-use std::process::Command;
 
 use serde_json::Value;
 
-use crate::command::quorate;
+use crate::command::{Answer, program, run, saved_folder};
 
 #[test]
 fn the_built_in_demos_are_those_of_the_repository() {
-    let empty = Path::new(env!("CARGO_TARGET_TMPDIR")).join("demo");
-    _ = fs::remove_dir_all(&empty);
-    fs::create_dir_all(&empty).unwrap();
+    let empty = saved_folder(&[]);
 
     for (command, files) in
         [("audit", "--snapshot=simulations/demo"), ("plan", "--snapshot=simulations/demo")]
     {
-        let mut demo = Command::new(env!("CARGO_BIN_EXE_quorate"));
-        demo.args([command, "--demo", "--output=json"]).current_dir(&empty).env("TMPDIR", &empty);
-        let demo = demo.output().unwrap();
-
-        assert!(demo.stdout.starts_with(b"{"), "{demo:?}");
-        assert!(demo == quorate(&[command, files, "--output=json"]), "{command}");
+        let mut demo = program(command, &["--demo", "--output=json"]);
+        let demo = Answer::of(demo.current_dir(&empty).env("TMPDIR", &empty));
+        assert!(demo.stdout.starts_with('{'), "{demo}");
+        assert!(demo == run(command, &[files, "--output=json"]), "{command}");
     }
     assert_eq!(fs::read_dir(&empty).unwrap().count(), 0, "no temporary file stays");
 }
 
 #[test]
 fn help_does_not_list_the_tools_for_testing_or_second_ways() {
-    let help = |arguments: &[&str]| String::from_utf8(quorate(arguments).stdout).unwrap();
-    let text = help(&["--help"]) + &help(&["simulate", "--help"]);
+    let help = |command| run(command, &["--help"]).stdout;
+    let text = help("") + &help("simulate");
 
     assert!(text.contains("--demo"), "{text}");
-    let text = text + &help(&["presets", "--help"]);
-    assert!(!text.contains("\n  engines") && !help(&["check", "--help"]).contains("--manifests"));
+    let text = text + &help("presets");
+    assert!(!text.contains("\n  engines") && !help("check").contains("--manifests"));
     for tool in ["conformance", "--faults", "--plant", "--if-lost", "explain", "json-v1"] {
         assert!(!text.contains(tool), "{tool}: {text}");
     }
 }
 
 fn printed(line: &str) -> String {
-    let output = quorate(&line.split_whitespace().collect::<Vec<_>>());
-    assert!(output.stderr.is_empty(), "{line}: {output:?}");
-    String::from_utf8(output.stdout).unwrap().replace(env!("CARGO_BIN_EXE_quorate"), "quorate")
+    run(line, &[]).quiet().stdout.replace(env!("CARGO_BIN_EXE_quorate"), "quorate")
 }
 
 #[test]

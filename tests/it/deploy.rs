@@ -4,13 +4,13 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolume, Pod, ServiceAccount};
 use quorate::api::Kind;
 use serde_json::{Value, json};
 
+use crate::command::run;
 use crate::control_plane::{
     Cluster, ControlPlane, Signal, borrow, free_port, get, node, pod, wait_for,
 };
@@ -257,8 +257,7 @@ fn image_arguments_and_config_map_match() {
     let shipped = Path::new(env!("CARGO_MANIFEST_DIR")).join("config/quorate.yaml");
     assert_eq!(read(&files[0]), fs::read_to_string(shipped).unwrap());
 
-    let help = Command::new(env!("CARGO_BIN_EXE_quorate")).args(["run", "--help"]).output();
-    let help = String::from_utf8(help.unwrap().stdout).unwrap();
+    let help = run("run --help", &[]).stdout;
     let port = container["ports"][0]["containerPort"].as_u64().unwrap();
     assert!(help.contains(&format!("[default: {port}]")), "{help}");
 }

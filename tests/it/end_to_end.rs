@@ -11,6 +11,7 @@ use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::events::v1::Event;
 use serde_json::{Value, json};
 
+use crate::command::{program, refused, run, tested_presets};
 use crate::control_plane::{
     ADMIN, AuditEntry, Cluster, ControlPlane, Options, Process, QUORATE, Signal, borrow, node, pod,
     wait_for,
@@ -97,17 +98,9 @@ fn assert_no_overcommit(cluster: &Cluster, milli_cpu_per_pod: u64, milli_cpu_per
     assert!(over.is_empty(), "overcommitted: {over:?}");
 }
 
-fn quorate(arguments: &[&str]) -> (Option<i32>, String) {
-    let output = Command::new(env!("CARGO_BIN_EXE_quorate")).args(arguments).output().unwrap();
-    (output.status.code(), String::from_utf8(output.stdout).unwrap())
-}
-
 fn replay(daemon: &Daemon) -> Value {
     let file = daemon.recording.to_str().unwrap();
-    let (code, text) = quorate(&["replay", file, "--output", "json"]);
-    let report: Value = serde_json::from_str(&text).unwrap_or_else(|e| panic!("{e}: {text}"));
-    assert_eq!(code, Some(0), "{text}");
-    report
+    run("replay --output json", &[file]).exits(0).json()
 }
 
 #[test]
@@ -115,7 +108,7 @@ fn replay(daemon: &Daemon) -> Value {
 fn quorate_binds_its_pods_beside_kube_scheduler_and_the_recording_replays() {
     let plane = borrow();
     let cluster = cluster_with_nodes(&plane, 3);
-    let presets = ["--presets", crate::command::tested_presets()];
+    let presets = ["--presets", tested_presets()];
     cluster.apply(ROLES);
     let mut daemon = start_daemon_with(&plane, "first", &presets);
     let _kube_scheduler = plane.start_scheduler();
@@ -162,7 +155,7 @@ fn quorate_binds_its_pods_beside_kube_scheduler_and_the_recording_replays() {
     // The replay takes the presets of the user from the recording.
     let recorded = std::fs::read_to_string(&daemon.recording).unwrap();
     std::fs::write(&daemon.recording, recorded.replacen("majority", "nonsense", 1)).unwrap();
-    assert_eq!(quorate(&["replay", daemon.recording.to_str().unwrap()]).0, Some(2));
+    refused("replay", &[daemon.recording.to_str().unwrap()]);
 }
 
 #[test]
@@ -329,8 +322,7 @@ fn a_closed_log_does_not_affect_scheduling_or_shutdown() {
     cluster.apply(ROLES);
     let kubeconfig = plane.kubeconfig(QUORATE);
     let arguments = ["run", "--http-port", "0", "--kubeconfig", kubeconfig.to_str().unwrap()];
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-    let mut daemon = command.args(arguments).stderr(Stdio::piped()).spawn().unwrap();
+    let mut daemon = program("", &arguments).stderr(Stdio::piped()).spawn().unwrap();
     let mut first = String::new();
     let mut log = BufReader::new(daemon.stderr.take().unwrap());
     log.read_line(&mut first).unwrap();

@@ -3,7 +3,7 @@
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::{Node, Pod};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::{Value, json};
 
-use crate::command::quorate;
+use crate::command::{program, quorate, refused};
 use crate::control_plane::{ADMIN, Cluster, ControlPlane, QUORATE, borrow, node, pod};
 
 const NAMESPACE: &str = "db";
@@ -215,9 +215,7 @@ fn check_says_that_quorate_is_not_installed_or_does_not_run() {
 fn a_user_without_permissions_gets_an_error_in_one_line() {
     let plane = borrow();
     let file = kubeconfig(&plane.kubeconfig(QUORATE));
-    let output = quorate(&["audit", "--kubeconfig", &file]);
-    assert_eq!(output.status.code(), Some(2));
-    let error = error(&output);
+    let error = refused("audit --kubeconfig", &[&file]).stderr;
     assert!(error.contains("failed to list /api/v1/namespaces/default/pods"), "{error}");
     assert!(error.contains("forbidden"), "{error}");
     assert_eq!(error.lines().count(), 1, "{error}");
@@ -250,8 +248,8 @@ fn asking_skips_the_pods_on_nodes_that_are_down_and_loses_no_knowledge() {
     std::fs::write(&kubectl, "#!/bin/sh\necho \"$@\" >>\"$0.log\"\n").unwrap();
     std::fs::set_permissions(&kubectl, PermissionsExt::from_mode(0o755)).unwrap();
     let audit = |flags: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-        command.args(["audit", "-o", "json"]).args(flags).env("PATH", kubectl.parent().unwrap());
+        let mut command = program("audit -o json", flags);
+        command.env("PATH", kubectl.parent().unwrap());
         command.env("KUBECONFIG", plane.kubeconfig(ADMIN)).output().unwrap()
     };
 

@@ -1,5 +1,10 @@
 //! The only integration test binary. It tests what unit tests cannot test.
 //!
+//! A test of a command goes into the folder of that command, in the file for its topic: `audit`,
+//! `why`, `what_if`, `fix`, `plan`, `check`, or `simulator` for `simulate` and `bench`. It runs the
+//! program with `command`. Clusters that the tests of several commands need are in `clusters`. A
+//! test that all commands agree goes into `one_verdict`. The other modules have one topic each.
+//!
 //! Tests that need more than Rust, or much time, are marked as ignored, with what they need.
 //! `.ci/live` runs those that need Kubernetes, and `.ci/test` the others.
 
@@ -8,8 +13,6 @@
 
 #[cfg(feature = "kubernetes")]
 mod admission;
-mod advice;
-mod answers;
 #[cfg(feature = "kubernetes")]
 mod api_decoding;
 #[cfg(feature = "kubernetes")]
@@ -18,14 +21,13 @@ mod audit;
 mod bad_input;
 #[cfg(feature = "kubernetes")]
 mod broken_cluster;
-mod cases;
 #[cfg(feature = "kubernetes")]
 mod chaos;
 #[cfg(feature = "kubernetes")]
 mod chart;
 mod check;
 mod check_config;
-mod clones;
+mod clusters;
 mod command;
 #[cfg(feature = "kubernetes")]
 mod comparison;
@@ -44,32 +46,21 @@ mod csi;
 mod custom_plugin;
 #[cfg(feature = "kubernetes")]
 mod declared;
-mod defaults;
-mod deletions;
 mod demo;
-mod departures;
 #[cfg(feature = "kubernetes")]
 mod deploy;
 mod do_no_harm;
 mod docs;
-mod drains;
 #[cfg(feature = "kubernetes")]
 mod end_to_end;
-mod engines;
 #[cfg(feature = "kubernetes")]
 mod evictions;
-mod evidence;
 #[cfg(feature = "kubernetes")]
 mod extension;
-mod failover_answers;
 mod faults;
-mod first_consumers;
-mod gitops;
-mod grounds;
-mod health;
+mod fix;
 #[cfg(feature = "kubernetes")]
 mod holds;
-mod judge;
 #[cfg(all(feature = "kubernetes", target_os = "linux"))]
 mod large_pods;
 #[cfg(feature = "kubernetes")]
@@ -80,22 +71,17 @@ mod life;
 mod live_cluster;
 #[cfg(feature = "kubernetes")]
 mod main_job;
-mod narrow_screens;
-mod neighbours;
-mod node_upgrades;
 mod one_verdict;
 #[cfg(feature = "kubernetes")]
 mod operators;
-mod ordinary_day;
-mod outages;
 mod package;
 mod page;
 mod placement;
+mod plan;
 #[cfg(feature = "kubernetes")]
 mod pod_groups;
 #[cfg(feature = "kubernetes")]
 mod policies;
-mod predictions;
 #[cfg(feature = "kubernetes")]
 mod preemption;
 #[cfg(feature = "kubernetes")]
@@ -103,11 +89,8 @@ mod progress;
 mod public_data;
 #[cfg(feature = "kubernetes")]
 mod random_drains;
-mod remedies;
 #[cfg(feature = "kubernetes")]
 mod repair;
-mod roles;
-mod safe_advice;
 #[cfg(feature = "kubernetes")]
 #[allow(dead_code, reason = "the program in tests/chaos needs more of it than the tests do")]
 #[path = "../chaos/scenarios/mod.rs"]
@@ -124,17 +107,14 @@ mod stateful_sets;
 #[cfg(feature = "kubernetes")]
 mod storage;
 #[cfg(feature = "kubernetes")]
-#[cfg(feature = "kubernetes")]
 mod successors;
+#[cfg(feature = "kubernetes")]
 mod sweeps;
 mod tidy;
 mod timeline;
 mod user_text;
-mod verdicts;
 #[cfg(feature = "kubernetes")]
 mod volumes;
-mod waiting;
 mod walk_through;
 mod what_if;
 mod why;
-mod why_sick;

@@ -1,19 +1,15 @@
 //! Runs the included simulations of databases and checks their results.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::command::quorate;
+use crate::command::{json, refused, run};
 use crate::public_data::public_data;
 
 const ZONE: &str = "topology.kubernetes.io/zone";
 const RACK: &str = "topology.kubernetes.io/rack";
 
 fn simulate(name: &str, more: &[&str]) -> Value {
-    let folder = format!("simulations/{name}");
-    let output = quorate(&[&["simulate", &folder, "--output", "json"], more].concat());
-    let error = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(0), "{error}");
-    serde_json::from_slice(&output.stdout).unwrap()
+    run(&format!("simulate simulations/{name} --output json"), more).exits(0).json()
 }
 
 fn row<'a>(report: &'a Value, profile: &str) -> &'a Value {
@@ -69,10 +65,8 @@ fn decisions_on_public_data_do_not_change_unnoticed() {
         std::fs::write(trace.join(format!("{name}.csv")), table.unwrap()).unwrap();
     }
 
-    let hashes = [public_data("public/simulations/golden-databases"), trace].map(|folder| {
-        let output = quorate(&["simulate", folder.to_str().unwrap(), "--output", "json"]);
-        serde_json::from_slice::<Value>(&output.stdout).unwrap()["decisionsHash"].clone()
-    });
+    let hashes = [public_data("public/simulations/golden-databases"), trace]
+        .map(|folder| json("simulate", &[folder.to_str().unwrap()])["decisionsHash"].take());
     assert_eq!(hashes, ["2be0205d7da0ee14", "40bc3a595a5e2d44"]);
 }
 
@@ -84,7 +78,7 @@ fn in_the_quickstart_only_the_unavoidable_rack_would_stop_a_database() {
         assert_eq!(row(&report, profile)["pending"], 0, "{profile}");
     }
     // In three racks, one always has two of the four members.
-    let infeasible = serde_json::json!([
+    let infeasible = json!([
         {"group": "timeseries/influxdb/servers", "level": RACK, "feasible": false},
     ]);
     assert_eq!(report["degraded"], infeasible);
@@ -96,17 +90,13 @@ fn in_the_quickstart_only_the_unavoidable_rack_would_stop_a_database() {
 
 #[test]
 fn the_quickstart_prints_tables() {
-    let output = quorate(&["simulate", "simulations/quickstart", "--verbose"]);
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
+    let answer = run("simulate simulations/quickstart --verbose", &[]);
     // The strategy, the number of placed pods, and the number of pending pods.
     for expected in [["Quorate", "18", "0"], ["kube-scheduler", "18", "0"]] {
-        let mut lines = text.lines().map(|line| line.split_whitespace().take(3));
-        assert!(lines.any(|line| line.eq(expected)), "{expected:?}: {text}");
+        let mut lines = answer.stdout.lines().map(|line| line.split_whitespace().take(3));
+        assert!(lines.any(|line| line.eq(expected)), "{expected:?}: {answer}");
     }
-    assert!(
-        text.contains("timeseries/influxdb/servers: it can use too few domains of the level rack"),
-        "{text}"
-    );
+    answer.prints("timeseries/influxdb/servers: it can use too few domains of the level rack");
 }
 
 #[test]
@@ -177,9 +167,6 @@ fn many_shards_share_few_pairs_of_hosts_and_their_primaries_are_spread() {
 #[test]
 #[ignore = "needs an optimized build"]
 fn a_search_that_is_too_large_is_rejected_in_one_line() {
-    let arguments = ["simulate", "simulations/vitess-750", "--compare", "exact"];
-    let output = quorate(&arguments);
-    assert_eq!(output.status.code(), Some(2));
-    let error = String::from_utf8_lossy(&output.stderr);
-    assert!(error.contains("exact: 2250 pods on 200 nodes are too many to search"), "{error}");
+    refused("simulate simulations/vitess-750 --compare exact", &[])
+        .says("exact: 2250 pods on 200 nodes are too many to search");
 }

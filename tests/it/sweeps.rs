@@ -1,38 +1,29 @@
 //! Sweeps over seeds and strategies: in one process, in shards, and as a Job on a real API server.
 
-use std::fs;
 use std::time::Duration;
 
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 
-use crate::command::quorate;
+use crate::command::{refused, run, saved_as};
 use crate::control_plane::{borrow, node, wait_for};
 
 const SWEEP: [&str; 4] =
     ["simulate", "simulations/quickstart", "--seeds=1..6", "--compare=parity,random"];
 
+fn merge_error(name: &str, logs: &str) -> String {
+    let answer = refused("simulate --merge", &[&saved_as(&format!("sweep-{name}.log"), logs)]);
+    assert_eq!(answer.stdout, "");
+    answer.stderr
+}
+
 fn output(arguments: &[&str]) -> String {
-    let output = quorate(arguments);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).unwrap()
+    run("", arguments).exits(0).stdout.clone()
 }
 
 fn sweep(more: &[&str]) -> String {
     output(&[&SWEEP, more].concat())
-}
-
-fn write_logs(name: &str, logs: &str) -> String {
-    let file = format!("{}/sweep-{name}.log", env!("CARGO_TARGET_TMPDIR"));
-    fs::write(&file, logs).unwrap();
-    file
-}
-
-fn merge_error(name: &str, logs: &str) -> String {
-    let output = quorate(&["simulate", "--merge", &write_logs(name, logs)]);
-    assert_eq!((output.status.code(), output.stdout.len()), (Some(2), 0));
-    String::from_utf8(output.stderr).unwrap()
 }
 
 #[test]
@@ -61,7 +52,7 @@ fn shards_that_are_missing_cut_or_of_another_input_are_errors() {
 
     let feeds = "{apiVersion: quorate.dev/v1alpha1, kind: Infrastructure, \
                  levels: [{key: kubernetes.io/hostname}]}";
-    let other = sweep(&["--shard=1/2", "--infrastructure", &write_logs("levels", feeds)]);
+    let other = sweep(&["--shard=1/2", "--infrastructure", &saved_as("sweep-levels.log", feeds)]);
     assert!(merge_error("other", &(first + &other)).contains("hash of the input"));
 }
 
@@ -90,7 +81,7 @@ fn the_pods_of_the_job_print_the_shards_of_one_sweep() {
     });
 
     let logs: String = pods.iter().rev().map(run_container).collect();
-    let logs = write_logs("job", &format!("\u{feff}{logs}quorate: a pod has failed\n"));
+    let logs = saved_as("sweep-job.log", format!("\u{feff}{logs}quorate: a pod has failed\n"));
     for format in ["text", "json"] {
         assert_eq!(output(&["simulate", "--merge", &logs, "-o", format]), sweep(&["-o", format]));
     }

@@ -7,11 +7,12 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::command::quorate;
+use crate::command::{refused, run};
 
 const CATALOG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/simulations/service-catalog");
 const ZONE: &str = "topology.kubernetes.io/zone";
 const DAY: u64 = 86_400;
+
 /// A database counts from one minute for its start, and one for its volumes, after its order.
 const COUNTED: u64 = DAY - 120;
 
@@ -84,9 +85,7 @@ fn outage(zone: &str, at: &str) -> String {
 }
 
 fn simulate(arguments: &[&str]) -> String {
-    let output = quorate(&[&["simulate"], arguments].concat());
-    assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).unwrap()
+    run("simulate", arguments).exits(0).stdout.clone()
 }
 
 fn json(arguments: &[&str]) -> Value {
@@ -130,8 +129,7 @@ fn a_database_that_never_starts_is_stopped_exposed_and_pending() {
     assert_eq!(times(&row), [COUNTED; 3]);
     assert_eq!(number(&row, "pendingSeconds"), 3 * DAY);
     assert_eq!(["startupSeconds", "oneCopySeconds"].map(|field| number(&row, field)), [DAY, 0]);
-    let failing = quorate(&["simulate", &day.folder, "--compare=parity", "--fail-on=pending"]);
-    assert_eq!(failing.status.code(), Some(1));
+    run("simulate --compare=parity --fail-on=pending", &[&day.folder]).exits(1);
 }
 
 #[test]
@@ -295,10 +293,8 @@ fn the_text_and_the_page_show_the_figures_and_keep_names_as_text() {
 #[test]
 fn bad_input_is_refused_in_one_line() {
     let check = |arguments: &[&str], expected: &str| {
-        let output = quorate(&[&["simulate"], arguments].concat());
-        let error = String::from_utf8_lossy(&output.stderr);
-        assert_eq!((output.status.code(), error.lines().count()), (Some(2), 1), "{error}");
-        assert!(error.contains(expected), "{expected}: {error}");
+        let error = refused("simulate", arguments).stderr;
+        assert!(error.lines().count() == 1 && error.contains(expected), "{expected}: {error}");
     };
     let plan = "timeline.yaml: databases.plans[0]";
     for (old, new, expected) in [

@@ -3,26 +3,16 @@
 #[cfg(feature = "kubernetes")]
 mod live;
 
-use std::fs;
-use std::path::Path;
-
-use serde_json::Value;
-
-use crate::command::quorate;
+use crate::command::{Answer, program, run, saved_as};
 
 const ESCAPES: &str = include_str!("../data/inputs/escapes.json");
+
 /// Clears the screen in two ways, reverses the text and starts a line. Written as in JSON.
 const CONTROLS: &str = r"\u001b[2J\u009b2J\u202e\r\nanother line";
 
-fn write(name: &str, text: &str) -> String {
-    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    fs::write(&file, text).unwrap();
-    file.display().to_string()
-}
-
 /// Runs all commands on a dump. Some of them must show the text, and all must escape it.
 fn check(name: &str, dump: &str) {
-    let file = write(name, dump);
+    let file = saved_as("dump.json", dump);
     let commands = [
         "audit -v",
         "audit -o json",
@@ -40,9 +30,10 @@ fn check(name: &str, dump: &str) {
     ];
     let mut is_shown = false;
     for command in commands {
-        let arguments: Vec<&str> = command.split(' ').chain(["--snapshot", &file]).collect();
-        let output = quorate(&arguments);
-        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        // A command that names a renamed object is refused, and its error is escaped too.
+        let answer = Answer::or_refusal(&mut program(command, &["--snapshot", &file]));
+        assert!(answer.code != 2 || dump != ESCAPES, "{command}: {answer}");
+        let text = answer.to_string();
 
         let is_raw = |c: char| (c.is_control() && c != '\n') || c == '\u{202e}';
         assert!(!text.contains(is_raw), "{name}, {command}: {text:?}");
@@ -70,8 +61,7 @@ fn control_characters_in_names_are_escaped() {
 
 #[test]
 fn sarif_has_the_path_of_the_dump_as_a_uri() {
-    let output = quorate(&["-o", "sarif", "--snapshot", &write("my dump #1.json", ESCAPES)]);
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let report = run("-o sarif --snapshot", &[&saved_as("my dump #1.json", ESCAPES)]).json();
     let location = &report["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
     let uri = location["artifactLocation"]["uri"].as_str().unwrap();
     assert!(uri.ends_with("/my%20dump%20%231.json"), "{uri}");

@@ -3,7 +3,6 @@
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use quorate::plugins::registry;
 use quorate::sim::simulation::Simulation;
@@ -11,6 +10,7 @@ use serde_json::{Value, json};
 
 use super::case::{Case, Expected, Input, cluster};
 use super::{check_reason, text_of_panic};
+use crate::command::program;
 
 /// The number of nodes in files.
 const NODES: usize = 6;
@@ -93,8 +93,7 @@ pub fn check(group: &str, number: usize, case: &Case) -> Result<(), String> {
 pub fn check_program(group: &str, number: usize, case: &Case) -> Result<(), String> {
     let input = case.input();
     let files = Files::write(group, number, case, &input);
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-    command.args(["simulate", "--verbose"]);
+    let mut command = program("simulate --verbose", &[]);
     match &files.experiment {
         Some(experiment) => _ = command.arg(experiment),
         None => _ = command.arg("--snapshot").arg(files.snapshot()),

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::assert_nothing_is_left_behind;
 use super::rig::{BreakableCluster, Engine, TIMEOUT};
-use crate::command::quorate;
+use crate::command::refused;
 use crate::control_plane::wait_for;
 
 /// Refuses every eviction, but no dry run of one.
@@ -32,10 +32,7 @@ spec: {policyName: no-evictions, validationActions: [Deny]}
 fn a_plan_is_applied_only_to_a_running_cluster() {
     let json = ["--output=json", "--kubeconfig=missing"];
     for flags in [["--demo", "-A"], ["--snapshot", "missing.json"], json] {
-        let output = quorate(&[&["plan", "--apply"], &flags[..]].concat());
-        let error = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(2));
-        assert!(error.contains("'--apply' cannot be used with"), "{error}");
+        refused("plan --apply", &flags).says("'--apply' cannot be used with");
     }
 }
 

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{added_flags, check_generated, create_replica, objects, render};
 use crate::check::live::{SOON, follow, problems, shell};
-use crate::command::quorate;
+use crate::command::refused;
 use crate::control_plane::{ControlPlane, Options, wait_for};
 
 const IMAGE: &str = "image.repository=\"quorate\"";
@@ -82,10 +82,7 @@ fn each_mode_gets_only_its_flags_and_permissions() {
 #[test]
 fn flags_that_make_no_sense_are_refused() {
     let check = |flags: &[&str], expected: &str| {
-        let output = quorate(&[&["run", "--kubeconfig=missing"], flags].concat());
-        let error = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(2), "{flags:?}");
-        assert!(error.contains(expected), "{flags:?}: {error}");
+        refused("run --kubeconfig=missing", flags).says(expected);
     };
     check(&["--repair", "--shadow"], "cannot be used with");
     check(&["--repair-placeholder-namespace=spare", "--shadow"], "cannot be used with");

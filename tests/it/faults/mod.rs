@@ -7,13 +7,11 @@ use std::ops::Range;
 use quorate::faults::FAULTS;
 use serde_json::Value;
 
-use crate::command::quorate;
+use crate::command::json;
 
 /// The report for these faults, which more arguments may follow.
 fn simulate(faults: &str, seeds: Range<u64>) -> Value {
-    let line = format!("simulate --faults {faults} --seeds {seeds:?} --no-shrink -o json");
-    let output = quorate(&line.split(' ').collect::<Vec<_>>());
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{line}: {output:?}"))
+    json(&format!("simulate --faults {faults} --seeds {seeds:?} --no-shrink"), &[])
 }
 
 /// No promise is broken. Returns the report.

@@ -1,6 +1,8 @@
 //! All commands name the same stopped and the same unknown databases.
 
+mod figures;
 mod placements;
+mod warnings;
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -14,14 +16,14 @@ use quorate::snapshot::Snapshot;
 use serde_json::{Value, json};
 
 use self::placements::Placement;
-use crate::engines::cluster::{ask, file, list, text};
+use crate::command::{Answer, Dump, saved, saved_list};
 
 const QUIET_DAY: &str = "{apiVersion: quorate.dev/v1alpha1, kind: Timeline, days: 1}";
 const GUESSED: &str = "three/plain";
 
 struct Case {
     placement: Placement,
-    dump: String,
+    dump: Dump,
     infrastructure: String,
     faults: Vec<String>,
 }
@@ -44,9 +46,9 @@ fn compare(seeds: Range<u64>) {
         let mut declared = placement.infrastructure();
         declared["apiVersion"] = json!("quorate.dev/v1alpha1");
         declared["kind"] = json!("Infrastructure");
-        let infrastructure = format!("--infrastructure={}", file(&declared.to_string(), "json"));
+        let infrastructure = format!("--infrastructure={}", saved(&declared.to_string()));
         let mut case =
-            Case { dump: list(&placement.dump()), placement, infrastructure, faults: Vec::new() };
+            Case { dump: Dump(placement.dump()), placement, infrastructure, faults: Vec::new() };
         case.audit_and_losses();
         case.simulations();
         case.capacity();
@@ -67,8 +69,8 @@ fn names<'a>(groups: impl Iterator<Item = &'a Value>) -> BTreeSet<String> {
 }
 
 impl Case {
-    fn ask(&self, command: &[&str]) -> Value {
-        ask(&[command, &[&self.infrastructure]].concat(), &self.dump)
+    fn ask(&self, command: &str) -> Value {
+        self.dump.json(&format!("{command} {}", self.infrastructure))
     }
 
     fn expect<T: Debug + PartialEq>(&mut self, what: &str, found: T, expected: T) {
@@ -83,32 +85,32 @@ impl Case {
     }
 
     fn audit_and_losses(&mut self) {
-        let audit = self.ask(&["audit"]);
+        let audit = self.ask("audit");
         let stopped = names(items(&audit["findings"]).filter(|found| found["takesQuorum"] == true));
         self.expect_verdict("audit", stopped, &audit);
         let count = self.placement.stopped(false).len();
-        let (code, screen) = text(&["--snapshot", &self.dump, &self.infrastructure]);
-        let says_so = screen.starts_with(&format!("{count} of 4 databases would stop"));
+        let Answer { code, text, .. } = self.dump.ask(&self.infrastructure);
+        let says_so = text.starts_with(&format!("{count} of 4 databases would stop"));
         self.expect("headline", (code, says_so), (i32::from(count > 0), count > 0));
 
         let domains = self.placement.domains();
         for (domain, stopped) in Vec::from_iter(
             domains.map(|(name, lost)| (name, self.placement.stopped_by(lost, false))),
         ) {
-            let lost = self.ask(&["what-if", "lose", &domain]);
+            let lost = self.ask(&format!("what-if lose {domain}"));
             self.expect("lose", names(items(&lost["groups"])), stopped);
             self.expect("lose", &lost["unknownDatabases"], &json!([GUESSED]));
         }
     }
 
     fn simulations(&mut self) {
-        let report = self.ask(&["simulate"]);
+        let report = self.ask("simulate");
         self.expect_verdict("simulate", names(items(&report["atRisk"])), &report);
         self.expect_verdict("simulate's losses", names(items(&report["lost"])), &report);
 
-        let day = file(QUIET_DAY, "yaml");
+        let day = saved(QUIET_DAY);
         let report =
-            &self.ask(&["simulate", "--timeline", &day, "--compare=quorate"])["compare"][0];
+            &self.ask(&format!("simulate --timeline {day} --compare=quorate"))["compare"][0];
         let times = report["existing"].as_object().unwrap().iter();
         let exposed = times.filter(|(_, times)| times["exposedSeconds"] != 0);
         self.expect_verdict("timeline", exposed.map(|(name, _)| name.clone()).collect(), report);
@@ -117,17 +119,17 @@ impl Case {
     /// These count safe databases, and one that only may stop is not safe.
     fn capacity(&mut self) {
         let not_safe = self.placement.stopped(true);
-        let bench = &self.ask(&["bench", "--seeds=1", "--compare=quorate"])["clusters"][0];
+        let bench = &self.ask("bench --seeds=1 --compare=quorate")["clusters"][0];
         let bad =
             items(&bench["runs"][0]["orders"]).take(4).filter(|order| order["state"] != "good");
         self.expect("bench", &names(bad.map(|order| &order["like"])), &not_safe);
         self.expect("bench", &bench["unknown"], &json!([GUESSED]));
 
-        let empty = list(&self.placement.empty_cluster());
+        let empty = Dump(self.placement.empty_cluster());
         for namespace in ["one", "two", "three"] {
             let own = self.placement.databases.iter().filter(|db| db.namespace == namespace);
-            let manifests = list(&Vec::from_iter(own.flat_map(|db| db.manifests())));
-            let added = ask(&["what-if", "add", &manifests, &self.infrastructure], &empty);
+            let manifests = saved_list(&Vec::from_iter(own.flat_map(|db| db.manifests())));
+            let added = empty.json(&format!("what-if add {manifests} {}", self.infrastructure));
             let is_unsafe = not_safe.iter().any(|name| name.starts_with(namespace));
             let found = (namespace, added["fitSafely"] == 0, items(&added["unknown"]).count() > 0);
             self.expect("add", found, (namespace, is_unsafe, GUESSED.starts_with(namespace)));

@@ -1,6 +1,8 @@
 //! The order of preference in whole simulations: safety, the user's wishes, and room for the
 //! members to come.
 
+mod engines;
+mod first_consumers;
 #[cfg(feature = "kubernetes")]
 mod live;
 mod regrets;
@@ -13,7 +15,7 @@ use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use crate::command::quorate;
+use crate::command::{json, run, saved, saved_list};
 
 const HOST: &str = "kubernetes.io/hostname";
 const ZONE: &str = "topology.kubernetes.io/zone";
@@ -22,17 +24,9 @@ fn case(name: &str) -> String {
     format!("tests/data/placement/{name}")
 }
 
-fn written(name: &str, content: &Value) -> String {
-    let path = format!("{}/placement-{name}.json", env!("CARGO_TARGET_TMPDIR"));
-    std::fs::write(&path, content.to_string()).unwrap();
-    path
-}
-
 /// The node of each pod; empty for a pending one.
 fn simulate(arguments: &[&str]) -> BTreeMap<String, String> {
-    let output = quorate(&[&["simulate", "--output=json"], arguments].concat());
-    let report: Value =
-        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
+    let report = json("simulate", arguments);
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let pods = report["pods"].as_array().unwrap().iter();
     pods.map(|pod| (text(&pod["name"]), text(&pod["node"]))).collect()
@@ -60,15 +54,15 @@ fn postgresql(name: &str, replicas: u32) -> Value {
     })
 }
 
-fn list(name: &str, items: impl IntoIterator<Item = Value>) -> String {
-    written(name, &json!({"apiVersion": "v1", "kind": "List", "items": Vec::from_iter(items)}))
+fn list(items: impl IntoIterator<Item = Value>) -> String {
+    saved_list(&Vec::from_iter(items))
 }
 
-fn configuration(name: &str, mut profile: Value) -> String {
+fn configuration(mut profile: Value) -> String {
     profile["schedulerName"] = json!("quorate");
     let kind = "SchedulerConfiguration";
     let file = json!({"apiVersion": "quorate.dev/v1alpha1", "kind": kind, "profiles": [profile]});
-    format!("--config={}", written(name, &file))
+    format!("--config={}", saved(&file.to_string()))
 }
 
 #[test]
@@ -83,9 +77,8 @@ fn early_members_leave_the_room_that_later_ones_need() {
         "pinned-racks",
     ] {
         let file = case(&format!("{name}.yaml"));
-        let output = quorate(&["simulate", &file, "--fail-on=risk", "--output=json"]);
-        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-        assert_eq!((output.status.code(), &report["pending"]), (Some(0), &json!(0)), "{name}");
+        let report = run("simulate --fail-on=risk --output=json", &[&file]).exits(0).json();
+        assert_eq!(report["pending"], 0, "{name}");
     }
 }
 
@@ -101,16 +94,16 @@ fn preferred_nodes_and_soft_taints_come_before_primaries_and_pairs() {
 fn a_raised_weight_and_a_packing_strategy_are_wishes() {
     let raised =
         json!({"plugins": {"score": {"enabled": [{"name": "PrimaryBalance", "weight": 5}]}}});
-    let placed = simulate(&[&case("preferred-nodes.json"), &configuration("raised", raised)]);
+    let placed = simulate(&[&case("preferred-nodes.json"), &configuration(raised)]);
     assert!(placed.values().any(|node| node.starts_with("slow-")), "{placed:?}");
 
     let nodes = ["a1", "a2", "a3", "b1", "b2", "b3"].map(|name| node(name, 16));
     let pairs = (0..8).map(|number| postgresql(&format!("pg{number}"), 2));
-    let cluster = list("pairs", nodes.into_iter().chain(pairs));
+    let cluster = list(nodes.into_iter().chain(pairs));
     let args = json!({"scoringStrategy": {"type": "MostAllocated"}});
     let pack = json!({"pluginConfig": [{"name": "NodeResourcesFit", "args": args}]});
     let used = |arguments: &[&str]| BTreeSet::from_iter(simulate(arguments).into_values()).len();
-    assert_eq!([used(&[&cluster]), used(&[&cluster, &configuration("pack", pack)])], [6, 2]);
+    assert_eq!([used(&[&cluster]), used(&[&cluster, &configuration(pack)])], [6, 2]);
 }
 
 #[test]
@@ -149,7 +142,7 @@ fn a_wish_beats_the_margin_unless_the_rule_is_a_guess() {
     }
     nodes[4]["spec"] = json!({"taints": [{"key": "spot", "effect": "PreferNoSchedule"}]});
     let on_spot = |set: Value| {
-        let placed = simulate(&[&list("region", nodes.clone().into_iter().chain([set]))]);
+        let placed = simulate(&[&list(nodes.clone().into_iter().chain([set]))]);
         placed.values().filter(|node| *node == "c1").count()
     };
     assert_eq!(on_spot(postgresql("pg", 3)), 0);
@@ -165,7 +158,7 @@ fn a_single_instance_takes_a_node_without_a_zone_before_a_tainted_one() {
         node["spec"] = json!({"taints": [{"key": "spot", "effect": "PreferNoSchedule"}]});
     }
     nodes[2]["metadata"]["labels"].as_object_mut().unwrap().remove(ZONE);
-    let placed = simulate(&[&list("single", nodes.into_iter().chain([postgresql("pg", 1)]))]);
+    let placed = simulate(&[&list(nodes.into_iter().chain([postgresql("pg", 1)]))]);
     assert_eq!(placed["pg-0"], "c1");
 }
 
@@ -177,7 +170,7 @@ fn a_missing_zone_label_is_no_reason_to_share_a_host() {
             node["metadata"]["labels"].as_object_mut().unwrap().remove(ZONE);
         }
         let items = nodes.into_iter().chain([postgresql("pg", 3)]);
-        let placed = simulate(&[&list("unlabelled", items)]);
+        let placed = simulate(&[&list(items)]);
         assert_eq!(BTreeSet::from_iter(placed.values()).len(), 3, "{placed:?}");
     }
 }
@@ -221,7 +214,7 @@ fn cluster_with_wishes(seed: u64) -> (String, Wishes) {
     });
     new["spec"]["template"]["spec"]["affinity"] = json!({"nodeAffinity":
         {"preferredDuringSchedulingIgnoredDuringExecution": Vec::from_iter(terms)}});
-    (list("wishes", items.into_iter().chain([new])), wishes)
+    (list(items.into_iter().chain([new])), wishes)
 }
 
 /// As in kube-scheduler, a soft taint weighs more than both labels.

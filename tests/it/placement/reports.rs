@@ -2,13 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::{case, list, node, postgresql, simulate, written};
-use crate::command::quorate;
-
-fn answer(arguments: &[&str]) -> Value {
-    let output = quorate(&[arguments, &["--output=json"]].concat());
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
-}
+use super::{case, list, node, postgresql, simulate};
+use crate::command::{json, run, saved};
 
 /// The zones of the pods with this prefix, by ordinal.
 fn zones(file: &str, prefix: &str, seed: u32) -> String {
@@ -22,12 +17,12 @@ fn counts(zones: &str) -> [usize; 3] {
     ['a', 'b', 'c'].map(|zone| zones.matches(zone).count())
 }
 
-fn experiment(name: &str, mut fields: Value) -> String {
+fn experiment(mut fields: Value) -> String {
     fields["apiVersion"] = json!("quorate.dev/v1alpha1");
     fields["kind"] = json!("Experiment");
     let zones = json!({"a": 2, "b": 2, "c": 1});
     fields["pools"] = json!([{"name": "db", "zones": zones, "cpu": 8, "memory": "32Gi"}]);
-    written(name, &fields)
+    saved(&fields.to_string())
 }
 
 #[test]
@@ -45,7 +40,7 @@ fn brokers_that_know_their_zones_share_a_host_to_keep_the_zones_even() {
 
 #[test]
 fn a_small_claim_leaves_the_large_disks() {
-    let report = answer(&["simulate", &case("disks-of-two-sizes.json")]);
+    let report = json("simulate", &[&case("disks-of-two-sizes.json")]);
     assert_eq!([&report["placed"], &report["pending"]], [6, 0]);
 }
 
@@ -53,7 +48,7 @@ fn a_small_claim_leaves_the_large_disks() {
 fn twelve_members_in_any_order_stay_even_after_a_scale_down() {
     let file = case("scale-down-twelve.json");
     let etcd = std::fs::read_to_string(&file).unwrap().replace("cockroachdb/cockroach", "etcd");
-    for file in [file, written("twelve", &serde_json::from_str(&etcd).unwrap())] {
+    for file in [file, saved(&etcd)] {
         let zones = zones(&file, "store", 1);
         assert_eq!(
             [3, 6, 9].map(|size| counts(&zones[..size])),
@@ -74,16 +69,12 @@ fn databases_have_primaries_wherever_their_ordinals_start() {
     late["spec"]["ordinals"] = json!({"start": 7});
     let cloud_native = json!({"apiVersion": "postgresql.cnpg.io/v1", "kind": "Cluster",
         "metadata": {"name": "pg"}, "spec": {"instances": 2, "storage": {"size": "1Gi"}}});
-    let report = answer(&[
-        "--snapshot",
-        &list("host", [node("a1", 8)]),
-        "--manifests",
-        &list("ordinals", [late, cloud_native]),
-    ]);
+    let report =
+        json("--snapshot", &[&list([node("a1", 8)]), "--manifests", &list([late, cloud_native])]);
     assert_eq!(report["primaries"]["total"], 2, "{report}");
 
-    let redis = experiment("redis", json!({"databases": [{"engine": "redis-cluster"}]}));
-    let report = answer(&["bench", &redis, "--seeds=1", "--compare=quorate"]);
+    let redis = experiment(json!({"databases": [{"engine": "redis-cluster"}]}));
+    let report = json("bench", &[&redis, "--seeds=1", "--compare=quorate"]);
     assert_ne!(report["clusters"][0]["runs"][0]["figures"]["primariesOnBusiestHost"], 0);
 }
 
@@ -96,15 +87,15 @@ fn a_cached_image_does_not_gather_new_members() {
         serde_json::from_str(&text.replace("spilo-17:4.0", "etcd:3").replace("spilo", "kv"))
             .unwrap()
     });
-    let placed = simulate(&[&list("images", nodes.into_iter().chain(sets))]);
+    let placed = simulate(&[&list(nodes.into_iter().chain(sets))]);
     assert_eq!(placed.values().filter(|node| *node == "a1").count(), 2, "{placed:?}");
 }
 
 #[test]
 fn the_reason_to_leave_the_emptiest_node_is_one_sentence() {
     let nodes = ["a1", "a2", "b1", "b2", "c1"].map(|name| node(name, 3));
-    let cluster = list("why", nodes.into_iter().chain([postgresql("pg", 3)]));
-    let text = String::from_utf8(quorate(&["simulate", &cluster, "--why=pg-2"]).stdout).unwrap();
+    let cluster = list(nodes.into_iter().chain([postgresql("pg", 3)]));
+    let text = run("simulate --why=pg-2", &[&cluster]).stdout;
     let sentence = "The pod avoids c1 to leave a failure domain with little room to later quorums";
     assert!(text.replace('\n', " ").contains(sentence), "{text}");
 }
@@ -115,9 +106,8 @@ fn the_reason_for_a_node_says_first_that_it_is_unsafe_and_why_no_safe_one_took_t
         let text = postgresql("kv", 3).to_string().replace("spilo-17:4.0", "etcd");
         let etcd = serde_json::from_str(&text.replace("spilo", "kv")).unwrap();
         let nodes = nodes.iter().map(|(name, cpus)| node(name, *cpus));
-        let cluster = list("unsafe", nodes.chain([etcd]));
-        let text = String::from_utf8(quorate(&["simulate", &cluster, "--why", pod]).stdout);
-        let text = text.unwrap().replace('\n', " ");
+        let cluster = list(nodes.chain([etcd]));
+        let text = run("simulate", &[&cluster, "--why", pod]).stdout.replace('\n', " ");
         let sentences = text.split(". ").take(expected.len());
         assert_eq!(Vec::from_iter(sentences.map(str::trim)), expected);
     };
@@ -145,9 +135,6 @@ fn numbered_pods_keep_each_other_off_the_nodes_of_a_pool() {
             "containers": [{"name": "a", "resources": {"requests": {"ephemeral-storage": "50Mi"}}}],
         },
     });
-    let cluster = experiment("pool", json!({}));
-    assert_eq!(
-        answer(&["what-if", "add", &written("apart", &pod), "--snapshot", &cluster])["fit"],
-        5
-    );
+    let cluster = experiment(json!({}));
+    assert_eq!(json("what-if add", &[&saved(&pod.to_string()), "--snapshot", &cluster])["fit"], 5);
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::{HOST, list, node, simulate};
-use crate::command::quorate;
+use crate::command::run;
 
 /// A pod as a backup has it.
 fn restored(name: &str, image: &str) -> Value {
@@ -33,7 +33,7 @@ fn check(case: &str, pods: [Value; 3], expected: &str) {
             json!({"preferredDuringSchedulingIgnoredDuringExecution": [term]});
         pod
     });
-    let placed = simulate(&[&list(&format!("restored-{case}"), nodes().chain(pods))]);
+    let placed = simulate(&[&list(nodes().chain(pods))]);
     let zones: BTreeSet<&str> = placed.values().map(|node| &node[..1]).collect();
     assert_eq!(String::from_iter(zones), expected, "{case}: {placed:?}");
 }
@@ -90,17 +90,11 @@ fn no_move_and_no_forecast_counts_on_the_return_of_a_pod_without_an_owner() {
         pod["status"] = json!({"phase": "Running", "conditions": [ready]});
         pod
     });
-    let dump = list("orphans", nodes().chain(pods));
-    let ask = |command: &str| {
-        let words: Vec<&str> = command.split(' ').chain(["--snapshot", &dump]).collect();
-        String::from_utf8(quorate(&words).stdout).unwrap().replace('\n', " ")
-    };
-    let audit = ask("audit");
-    assert!(audit.contains("zone a"), "{audit}");
+    let dump = list(nodes().chain(pods));
+    let ask = |command| run(command, &["--snapshot", &dump]);
+    ask("audit").says("zone a");
     for command in ["plan -ojson", "fix default/db -ojson"] {
-        let answer = ask(command);
-        assert!(answer.contains("default") && !answer.contains("/eviction"), "{answer}");
+        ask(command).says("default").omits("/eviction");
     }
-    let drain = ask("what-if drain a1");
-    assert!(drain.contains("no controller"), "{drain}");
+    ask("what-if drain a1").says("no controller");
 }

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use super::{answer, check, column, experiment, run, written};
+use super::{answer, check, column, experiment, run};
+use crate::command::saved_as;
 
 const UNEQUAL: &str = "pools: [{name: db, zones: {a: 2, b: 2, c: 1}, cpu: 8, memory: 32Gi}]
 databases:
@@ -95,7 +96,7 @@ fn other_pods_stay_and_the_databases_of_a_dump_start_anew() {
     let pod = json!({"containers": [{"name": "app", "resources": {"requests": {"cpu": "4"}}}]});
     let apps = json!({"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "app"},
         "spec": {"template": {"spec": pod}}});
-    let apps = written("bench-apps.json", &apps.to_string());
+    let apps = saved_as("bench-apps.json", apps.to_string());
     let input = experiment("bench-apps.yaml", &format!("{UNEQUAL}\nmanifests: [{apps}]"));
     let report = answer(&format!("bench {input} --seeds 1 --compare quorate"));
     let orders = list(&runs(&report)[0]["orders"]);
@@ -131,9 +132,10 @@ databases: [{engine: etcd}, {engine: postgresql, size: 2}]";
 #[test]
 fn each_format_has_all_strategies_and_names_stay_text() {
     let input = experiment("formats.yaml", UNEQUAL);
-    let own = written("<b>.yaml", "apiVersion: quorate.dev/v1alpha1\nkind: SchedulerConfiguration");
+    let own =
+        saved_as("<b>.yaml", "apiVersion: quorate.dev/v1alpha1\nkind: SchedulerConfiguration");
     let line = format!("bench {input} --seeds 2 --compare {own},required,soft-spread,random -o");
-    let print = |format: &str| String::from_utf8(run(&format!("{line} {format}")).stdout).unwrap();
+    let print = |format: &str| run(&format!("{line} {format}")).stdout;
     let csv = print("csv");
     assert_eq!(csv.lines().count(), 1 + 2 * 4, "{csv}");
     assert!(csv.contains("\"fitSafely\"") && csv.contains("\"soft spread\""), "{csv}");
@@ -266,7 +268,7 @@ metadata: {name: docs}\nspec: {replsets: [{name: rs0, size: 3, resources: {reque
         app("replset"): "rs0", app("component"): "nonVoting"});
     let all = [mongodb, &set("docs-rs0-nv", 2, labels), &racks.join("\n---\n")].join("\n---\n");
     let pools = "pools: [{name: db, zones: {a: 3, b: 3, c: 3}, cpu: 12, memory: 32Gi}]";
-    let fields = format!("{pools}\nmanifests: [{}]", written("bench-fair.yaml", &all));
+    let fields = format!("{pools}\nmanifests: [{}]", saved_as("bench-fair.yaml", all));
     let input = experiment("bench-expert.yaml", &fields);
     let report = answer(&format!("bench {input} --seeds 1 --load 60 --compare hard-spread"));
     let figures = &runs(&report)[1]["figures"];

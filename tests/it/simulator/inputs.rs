@@ -2,14 +2,13 @@
 
 use std::fs;
 use std::io::{self, Write};
-use std::path::Path;
-use std::process::Command;
 
 use quorate::sim::experiment::Experiment;
 use quorate::sim::placer::Placer;
 use serde_json::{Value, json};
 
-use super::{POOL, answer, check, column, experiment, run, written};
+use super::{DATA, POOL, answer, check, column, experiment, input, run};
+use crate::command::{Answer, program, saved_as, saved_folder};
 
 const FULL_ZONE: &str = "../first-hour/full-zone.yaml";
 const POLICY: &str = "../first-hour/misspelled-level.yaml";
@@ -27,7 +26,7 @@ fn two_namespaces(name: &str) -> String {
             "spec": {"replicas": 3, "selector": {"matchLabels": labels}, "template": pod}})
     };
     let sets = json!([etcd("orders", "shop"), etcd("ledger", "bank")]).to_string();
-    let sets = written(&format!("{name}.json"), &sets);
+    let sets = saved_as(&format!("{name}.json"), sets);
     experiment(name, &format!("{POOL}\nmanifests: [{sets}]"))
 }
 
@@ -35,15 +34,14 @@ fn two_namespaces(name: &str) -> String {
 #[ignore = "needs an optimized build"]
 fn each_command_finds_the_same_databases_in_each_form_of_a_cluster() {
     let source = two_namespaces("forms.yaml");
-    let text = String::from_utf8(run(&format!("dump {source}")).stdout).unwrap();
-    let dump = written("forms.json", &text);
+    let text = run(&format!("dump {source}")).stdout;
+    let dump = saved_as("forms.json", &text);
     let folder = dump.replace(".json", "");
-    fs::create_dir_all(&folder).unwrap();
     let items = serde_json::from_str::<Value>(&text).unwrap()["items"].take();
     let (nodes, rest): (Vec<_>, Vec<_>) =
         items.as_array().unwrap().iter().partition(|item| item["kind"] == "Node");
-    let nodes = written("forms/nodes.json", &json!(nodes).to_string());
-    let rest = written("forms/rest.json", &json!(rest).to_string());
+    let nodes = saved_as("forms/nodes.json", json!(nodes).to_string());
+    let rest = saved_as("forms/rest.json", json!(rest).to_string());
     let new = experiment("forms-new.yaml", "databases: [{name: new, engine: etcd, cpu: 4}]");
 
     let forms = [
@@ -78,10 +76,10 @@ fn each_command_finds_the_same_databases_in_each_form_of_a_cluster() {
 
 #[test]
 fn a_file_gets_the_flag_of_its_kind_also_in_a_config_map() {
-    let weights = super::input(WEIGHT);
+    let weights = input(WEIGHT);
     let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"a.yaml": weights}});
-    let list = written("config-maps.json", &json!({"kind": "List", "items": [map]}).to_string());
-    let map = written("config-map.json", &map.to_string());
+    let list = saved_as("config-maps.json", json!({"kind": "List", "items": [map]}).to_string());
+    let map = saved_as("config-map.json", map.to_string());
     let why = |files: &str| answer(&format!("simulate {FULL_ZONE} {files} --why pay-0-0"));
     let expected = why(&format!("--config {WEIGHT}"));
     assert_ne!(why(""), expected);
@@ -92,7 +90,7 @@ fn a_file_gets_the_flag_of_its_kind_also_in_a_config_map() {
     check(&format!("simulate {FULL_ZONE} --snapshot {POLICY}"), 0, &["does not work as written"]);
 
     check(&format!("check {POLICY}"), 0, &["all fields are valid", "add a dump"]);
-    let broken = written("broken-policy.yaml", &super::input(POLICY).replace("levels", "level"));
+    let broken = saved_as("broken-policy.yaml", input(POLICY).replace("levels", "level"));
     check(&format!("check {broken}"), 1, &["unknown field spec.level"]);
 }
 
@@ -119,17 +117,17 @@ fn a_file_of_the_wrong_kind_is_named_with_the_flag_that_takes_it() {
 
 #[test]
 fn a_configuration_among_other_objects_is_not_ignored_silently() {
-    let mixed = super::input(WEIGHT) + "\n---\n" + &super::input("pg.yaml");
-    let mixed = written("mixed.yaml", &mixed.replace("$(number)", ""));
+    let mixed = input(WEIGHT) + "\n---\n" + &input("pg.yaml");
+    let mixed = saved_as("mixed.yaml", mixed.replace("$(number)", ""));
     check(&format!("simulate {mixed}"), 0, &["counts only if --config names its file"]);
 
-    let good = super::input(WEIGHT);
+    let good = input(WEIGHT);
     for (data, expected) in [
         (json!({"a": good, "b": good}), "has several configurations"),
         (json!({"a": good + "\n]"}), "line"),
     ] {
         let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": data});
-        let map = written("odd-map.json", &map.to_string());
+        let map = saved_as("odd-map.json", map.to_string());
         check(&format!("simulate {FULL_ZONE} {map}"), 2, &[expected]);
     }
 }
@@ -140,12 +138,9 @@ fn a_configuration_can_come_from_a_pipe() {
     for line in ["why", "plan", "what-if lose zone=a", "what-if drain -l kubernetes.io/hostname"] {
         let line = format!("{line} {FULL_ZONE} --config /dev/stdin");
         let (reader, mut writer) = io::pipe().unwrap();
-        writer.write_all(super::input(WEIGHT).as_bytes()).unwrap();
+        writer.write_all(input(WEIGHT).as_bytes()).unwrap();
         drop(writer);
-        let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-        let piped =
-            command.args(line.split(' ')).current_dir(super::DATA).stdin(reader).output().unwrap();
-        assert!(matches!(piped.status.code(), Some(0 | 1)), "{line}: {piped:?}");
+        Answer::of(program(&line, &[]).current_dir(DATA).stdin(reader));
     }
 }
 
@@ -158,13 +153,10 @@ fn a_program_that_deserializes_an_experiment_gets_its_strategies() {
 
 #[test]
 fn a_database_keeps_its_name_beside_a_folder_of_that_name() {
-    let repository = Path::new(env!("CARGO_TARGET_TMPDIR")).join("folder-or-name");
-    fs::create_dir_all(repository.join("shop/queue")).unwrap();
-    let mut plan = Command::new(env!("CARGO_BIN_EXE_quorate"));
-    let output = plan.args(["plan", "shop/queue", "--demo"]).current_dir(repository).output();
-    let output = output.unwrap();
-    assert_eq!(output.stdout, run("plan shop/queue --demo").stdout);
-    assert!(String::from_utf8_lossy(&output.stderr).contains("write ./shop/queue"));
+    let repository = saved_folder(&[]);
+    fs::create_dir_all(format!("{repository}/shop/queue")).unwrap();
+    let plan = Answer::of(program("plan shop/queue --demo", &[]).current_dir(repository));
+    assert_eq!(plan.warns("write ./shop/queue").stdout, run("plan shop/queue --demo").stdout);
 }
 
 #[test]
@@ -181,7 +173,7 @@ fn simulate_and_bench_judge_one_namespace() {
 fn two_pods_with_one_generate_name_are_two_pods() {
     let pod = "---\nkind: Pod\nmetadata: {generateName: job-}\n\
                spec: {containers: [{name: a, resources: {requests: {cpu: 8}}}]}\n";
-    let pods = written("generated.yaml", &pod.repeat(2));
+    let pods = saved_as("generated.yaml", pod.repeat(2));
     let nodes = experiment("generated-nodes.yaml", POOL);
     assert_eq!(answer(&format!("simulate {nodes} {pods}"))["placed"], 2);
     check(&format!("what-if add {pods} {nodes}"), 0, &["4 fit at all"]);
@@ -195,8 +187,8 @@ fn strict_strategies_keep_a_member_pending_also_without_a_timeline() {
     assert_eq!(column(&rows, "name"), titles);
     assert_eq!(column(&rows, "pending"), json!([0, 1, 0, 0, 1]));
 
-    let listed = format!("{}\ncompare: [{names}]", super::input(FULL_ZONE));
-    assert_eq!(answer(&format!("simulate {}", written("listed.yaml", &listed)))["compare"], rows);
+    let listed = format!("{}\ncompare: [{names}]", input(FULL_ZONE));
+    assert_eq!(answer(&format!("simulate {}", saved_as("listed.yaml", listed)))["compare"], rows);
     for command in ["simulate", "bench"] {
         check(
             &format!("{command} --demo --compare hard"),

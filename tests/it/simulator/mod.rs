@@ -1,67 +1,58 @@
 //! The simulator answers the questions of a user, for experiments, dumps and manifests.
 
 mod bench;
-mod capacity;
-mod extenders;
-mod first_hour;
+mod dumps;
+pub mod first_hour;
 mod inputs;
 mod random;
 
 use std::fs;
-use std::process::{Command, Output};
 
 use serde_json::{Value, json};
 
+use crate::command::{Answer, program, saved_as};
+
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/simulator");
-const POOL: &str = "pools: [{name: db, zones: {a: 3, b: 3, c: 2}, cpu: 8, memory: 32Gi}]";
+pub const POOL: &str = "pools: [{name: db, zones: {a: 3, b: 3, c: 2}, cpu: 8, memory: 32Gi}]";
 
 /// Runs a command line among the inputs.
-fn run(line: &str) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-    command.args(line.split_whitespace()).current_dir(DATA).output().unwrap()
+#[track_caller]
+pub fn run(line: &str) -> Answer {
+    Answer::of(program(line, &[]).current_dir(DATA))
 }
 
-fn answer(line: &str) -> Value {
-    let output = run(&format!("{line} -o json"));
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{line}: {output:?}"))
+#[track_caller]
+pub fn answer(line: &str) -> Value {
+    run(&format!("{line} -o json")).json()
 }
 
-/// The command exits with this code, and prints these texts, whatever its line breaks.
-fn check(line: &str, code: i32, expected: &[&str]) {
-    let output = run(line);
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let start: String = text.chars().take(3_000).collect();
-    assert_eq!(output.status.code(), Some(code), "{line}: {start}");
+/// The command exits with this code, and one of its outputs has each text, wherever lines break.
+#[track_caller]
+pub fn check(line: &str, code: i32, expected: &[&str]) {
+    let answer = Answer::or_refusal(program(line, &[]).current_dir(DATA));
+    answer.exits(code);
     for part in expected {
-        assert!(words.contains(part), "{line}: no `{part}` in\n{start}");
+        answer.mentions(part);
     }
 }
 
-fn written(name: &str, text: &str) -> String {
-    let folder = concat!(env!("CARGO_TARGET_TMPDIR"), "/simulator");
-    fs::create_dir_all(folder).unwrap();
-    fs::write(format!("{folder}/{name}"), text).unwrap();
-    format!("{folder}/{name}")
+pub fn experiment(name: &str, fields: &str) -> String {
+    saved_as(name, format!("apiVersion: quorate.dev/v1alpha1\nkind: Experiment\n{fields}\n"))
 }
 
-fn experiment(name: &str, fields: &str) -> String {
-    written(name, &format!("apiVersion: quorate.dev/v1alpha1\nkind: Experiment\n{fields}\n"))
-}
-
-fn input(name: &str) -> String {
+pub fn input(name: &str) -> String {
     fs::read_to_string(format!("{DATA}/{name}")).unwrap()
 }
 
 /// One field of each row.
-fn column(rows: &Value, field: &str) -> Value {
+pub fn column(rows: &Value, field: &str) -> Value {
     rows.as_array().unwrap().iter().map(|row| row[field].clone()).collect()
 }
 
 #[test]
 #[ignore = "needs an optimized build"]
 fn each_format_has_the_same_verdict_and_starts_with_what_never_starts() {
-    let large = written("large-pg.yaml", &input("pg.yaml").replace("cpu: 2", "cpu: 9"));
+    let large = saved_as("large-pg.yaml", input("pg.yaml").replace("cpu: 2", "cpu: 9"));
     let dead =
         experiment("dead.yaml", &format!("{POOL}\nworkloads: [{{count: 4, manifest: {large}}}]"));
     for (arguments, start) in [
@@ -87,7 +78,7 @@ fn a_simulation_names_the_zone_that_is_down() {
 #[test]
 fn each_command_derives_the_pods_of_operators_or_names_them() {
     check("simulate operator.yaml --fail-on pending", 0, &["All 18 pending pods get a node"]);
-    let pg = written("one-pg.yaml", &input("pg.yaml").replace("-$(number)", ""));
+    let pg = saved_as("one-pg.yaml", input("pg.yaml").replace("-$(number)", ""));
     check(&format!("simulate --snapshot healthy.json --snapshot {pg}"), 0, &["All 3 pending pods"]);
     check(
         &format!("simulate {pg}"),
@@ -101,7 +92,7 @@ fn each_command_derives_the_pods_of_operators_or_names_them() {
     check("--snapshot healthy.json --snapshot pg.yaml", 0, &["no pods of Cluster default/pg-"]);
 
     let other = "{apiVersion: example.com/v1, kind: FooDB, metadata: {name: x}, spec: {size: 3}}";
-    let line = format!("simulate --snapshot one.yaml --snapshot {}", written("foo.yaml", other));
+    let line = format!("simulate --snapshot one.yaml --snapshot {}", saved_as("foo.yaml", other));
     check(&format!("{line} --fail-on unknown"), 1, &["not known: FooDB default/x"]);
 }
 
@@ -113,7 +104,7 @@ fn what_an_experiment_leaves_out_gets_a_named_default() {
     assert!(claim["reachedFrom"].to_string().contains("zone"), "{claim}");
 
     let class = input("class.yaml");
-    let class = written("anywhere.yaml", class.split("allowedTopologies").next().unwrap());
+    let class = saved_as("anywhere.yaml", class.split("allowedTopologies").next().unwrap());
     let line = format!("simulate --snapshot no-class.yaml --snapshot {class}");
     check(&line, 0, &["volumes of gp3 reach all zones"]);
 }
@@ -163,11 +154,11 @@ fn exact_places_pods_with_claims() {
 #[test]
 fn exact_keeps_a_required_level() {
     let policy = input("policy-7d.yaml").replace("team0", "default").replace("rule: promotion", "");
-    let policy = written("required.yaml", &policy.replace("app: etcd", "app: etcd-8"));
+    let policy = saved_as("required.yaml", policy.replace("app: etcd", "app: etcd-8"));
     let tight = input("nine.yaml").replace("count: 2", "count: 1").replace("count: 9", "count: 1");
     let tight = tight.replace("zone: c}, allocatable: {cpu: 8", "zone: c}, allocatable: {cpu: 1");
-    let set = written("etcd-8.yaml", &input("etcd.yaml").replace("$(number)", "8"));
-    let tight = written("tight.yaml", tight.split("workloads").next().unwrap());
+    let set = saved_as("etcd-8.yaml", input("etcd.yaml").replace("$(number)", "8"));
+    let tight = saved_as("tight.yaml", tight.split("workloads").next().unwrap());
 
     let line = format!("simulate --snapshot {tight} --snapshot {set} --compare exact");
     let pending = |line: &str| column(&answer(line)["compare"], "pending");
@@ -190,7 +181,7 @@ fn configurations_are_compared_with_the_stock_rival() {
     assert_eq!(rival("packed.yaml")["risk"], rival("no-class.yaml")["risk"]);
 
     let line = "simulate no-class.yaml --compare pack.yaml,quorate,kube-scheduler";
-    let day = written("day.yaml", "{apiVersion: quorate.dev/v1alpha1, kind: Timeline, days: 1}");
+    let day = saved_as("day.yaml", "{apiVersion: quorate.dev/v1alpha1, kind: Timeline, days: 1}");
     for line in [line.to_owned(), format!("{line} --timeline {day}")] {
         let rows = &answer(&line)["compare"];
         assert_eq!(column(rows, "name"), json!(["pack.yaml", "Quorate", "kube-scheduler"]));
@@ -205,7 +196,8 @@ fn configurations_are_compared_with_the_stock_rival() {
 fn csv_has_a_row_for_each_strategy_and_seed_and_no_formula() {
     let file = experiment("=1+1,\"x", &format!("{POOL}\ndatabases: [{{engine: etcd}}]"));
     let output = run(&format!("simulate {file} --compare parity --seeds 2 -o csv")).stdout;
-    let rows: Vec<_> = csv::Reader::from_reader(&*output).records().map(Result::unwrap).collect();
+    let rows: Vec<_> =
+        csv::Reader::from_reader(output.as_bytes()).records().map(Result::unwrap).collect();
     assert!(rows.iter().all(|row| &row[0] == "'=1+1,\"x"), "{rows:?}");
     let runs: Vec<String> = rows.iter().map(|row| format!("{} {}", &row[1], &row[2])).collect();
     assert_eq!(runs, ["Quorate 1", "kube-scheduler 1", "Quorate 2", "kube-scheduler 2"]);
@@ -221,15 +213,15 @@ fn the_databases_of_a_dump_are_placed_anew_on_request() {
 
 #[test]
 fn the_placement_of_today_counts_the_databases_that_are_not_known() {
-    let dump = written("acme.json", &input("healthy.json").replace("etcd", "acme"));
+    let dump = saved_as("acme.json", input("healthy.json").replace("etcd", "acme"));
     check(&format!("simulate {dump} --anew"), 0, &["today, one failure would", "and may stop"]);
 }
 
 #[test]
 fn the_verdict_of_a_timeline_counts_the_databases_that_are_not_known() {
-    let set = written("acme.yaml", &input("etcd.yaml").replace("etcd", "acme"));
-    let cluster = written("acmes.yaml", &input("no-class.yaml").replace("etcd.yaml", &set));
-    let day = written("calm.yaml", "{apiVersion: quorate.dev/v1alpha1, kind: Timeline, days: 1}");
+    let set = saved_as("acme.yaml", input("etcd.yaml").replace("etcd", "acme"));
+    let cluster = saved_as("acmes.yaml", input("no-class.yaml").replace("etcd.yaml", &set));
+    let day = saved_as("calm.yaml", "{apiVersion: quorate.dev/v1alpha1, kind: Timeline, days: 1}");
     let line = format!("simulate {cluster} --timeline {day} --compare quorate");
     for line in [format!("{line} --seeds 2"), line] {
         check(&line, 0, &["hours. 4 databases may be at risk."]);
@@ -243,7 +235,7 @@ fn a_timeline_on_a_dump_starts_with_its_databases_and_names_what_it_assumes() {
     let days = input("month.yaml").replace("days: 30", "days: 3");
     let days =
         days.replace("topology.kubernetes.io/zone, duration: 4h", "zone, duration: 1d, at: 1d");
-    let line = format!("simulate pinned.json --timeline {}", written("days.yaml", &days));
+    let line = format!("simulate pinned.json --timeline {}", saved_as("days.yaml", days));
     let expected = [
         "is best by downtime",
         ": your databases are stopped",
@@ -276,18 +268,4 @@ fn why_shows_the_decision_that_the_simulation_has_made() {
     check("simulate twenty.yaml --why etcd-19-0", 0, &["stays Pending", "Insufficient cpu"]);
     check("simulate pinned.json --why team0/etcd-0", 0, &["is on n2 already"]);
     check("simulate one.yaml --why etcd-1-0", 2, &["found no pod"]);
-}
-
-#[test]
-fn the_audit_leaves_the_many_moves_of_a_large_database_to_the_plan() {
-    check("--snapshot siblings-300.json.gz", 1, &["185 51 64", "plan shop/etcd"]);
-    // 59 members are in one zone, and the database can lose 49.
-    let plan = answer("plan --snapshot siblings-100.json.gz");
-    assert_eq!(plan["moves"].as_array().unwrap().len(), 10);
-}
-
-#[test]
-fn the_example_zones_have_room_for_all_manifests() {
-    let file = experiment("wide.yaml", "databases: [{engine: etcd, count: 10, cpu: 200}]");
-    check(&format!("--manifests {file} --example-zones --fail-on down"), 0, &["No database would"]);
 }

@@ -6,7 +6,8 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use super::{answer, experiment, input, written};
+use super::{answer, experiment, input};
+use crate::command::saved_as;
 
 /// Pools of different nodes in three or four zones, some with a pod, and a database with claims.
 struct Cluster {
@@ -42,8 +43,8 @@ impl Cluster {
         Self {
             seed,
             pools,
-            applications: written(&format!("web-{seed}.json"), &json!(pods).to_string()),
-            database: written(&format!("database-{seed}.yaml"), &database),
+            applications: saved_as(&format!("web-{seed}.json"), json!(pods).to_string()),
+            database: saved_as(&format!("database-{seed}.yaml"), database),
         }
     }
 

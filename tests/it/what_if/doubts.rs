@@ -2,9 +2,41 @@
 
 use serde_json::{Value, json};
 
+use crate::clusters::manifests::{on_example_zones, postgres};
 use crate::command::Dump;
 
 const DRAIN: &str = "what-if drain n1 n2 --fail-on blocked";
+
+#[test]
+fn a_single_instance_of_cloudnative_pg_blocks_the_drain_of_its_node() {
+    let drain = |fields| on_example_zones("what-if drain a1 --fail-on blocked", &postgres(fields));
+    let refusal = "PodDisruptionBudget db-primary allows no eviction";
+    drain(json!({})).exits(1).says(refusal).omits("not known");
+    drain(json!({"nodeMaintenanceWindow": {"inProgress": true, "reusePVC": false}})).exits(1);
+    drain(json!({"nodeMaintenanceWindow": {"inProgress": true}})).exits(0).says("would complete.");
+    drain(json!({"enablePDB": false})).exits(0).says("would complete.");
+
+    let single = postgres(json!({}));
+    on_example_zones("audit", &single).says("cannot be drained").says(refusal);
+    on_example_zones("what-if upgrade --fail-on blocked", &single).exits(1).says("would hang");
+}
+
+#[test]
+fn an_answer_names_the_operators_whose_budgets_are_not_known() {
+    let three = postgres(json!({"instances": 3}));
+    for command in ["what-if drain a1", "what-if upgrade a1 b1"] {
+        on_example_zones(&format!("{command} --fail-on blocked,stop"), &three)
+            .exits(0)
+            .says("unless the budget of an operator blocks it")
+            .says("not known for default/db");
+        on_example_zones(&format!("{command} -o json"), &three)
+            .says(r#""unknownBudgets": [ "default/db" ]"#);
+    }
+    let missing = "has no PodDisruptionBudget";
+    on_example_zones("audit", &three).omits(missing);
+    let without = postgres(json!({"instances": 3, "enablePDB": false}));
+    on_example_zones("what-if upgrade", &without).says(missing).omits("not known");
+}
 
 fn vault_with(change: impl Fn(&mut Value)) -> Dump {
     let mut dump = Dump::of("outages/drain-vault");

@@ -1,3 +1,11 @@
 //! `quorate what-if`.
 
+mod add;
 mod doubts;
+mod drain;
+mod engines;
+mod extenders;
+mod judge;
+mod lose;
+mod returns;
+mod upgrade;

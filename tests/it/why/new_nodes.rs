@@ -2,9 +2,31 @@
 
 use serde_json::{Value, json};
 
-use crate::command::Dump;
+use super::why;
+use crate::command::{Dump, check_json};
 
 const ADD: &str = "To repair it, add a node with topology.kubernetes.io/zone=c";
+
+#[test]
+fn a_node_is_advised_only_if_the_pod_would_fit_on_it() {
+    let pod = "why db/logs-es-default-2";
+    let dump = Dump::of("ordinary-day/local-volume-full");
+    check_json(&dump.json(pod)["unblock"], &["web-6b7c-bx"], &["add a node"]);
+
+    // With this affinity, the volume is one of a zone or a rack that has only this node.
+    let dump = dump.changed(|object| {
+        let terms = "/spec/nodeAffinity/required/nodeSelectorTerms/0/matchExpressions/0";
+        if let Some(term) = object.pointer_mut(terms) {
+            let rack = format!("rack-{}", term["values"][0].as_str().unwrap());
+            *term = json!({"key": "rack", "operator": "In", "values": [rack]});
+        } else if object["kind"] == "Node" {
+            let rack = format!("rack-{}", object["metadata"]["name"].as_str().unwrap());
+            object["metadata"]["labels"]["rack"] = json!(rack);
+        }
+    });
+    let found = dump.json(pod);
+    check_json(&found["unblock"], &["add a node like n3"], &[]);
+}
 
 /// The volume of `etcd-2` is in zone c, whose only node is of another pool.
 fn pool() -> Dump {
@@ -75,4 +97,31 @@ fn so_do_the_nodes_for_a_third_zone() {
     dump.ask("fix db/etcd").says("pool=db");
     dump.0.retain(|it| it["metadata"]["name"] != "c2");
     dump.ask("fix db/etcd").says("add nodes in 1 more zone with pool=db");
+}
+
+#[test]
+fn a_new_node_is_advised_only_if_the_pod_could_use_it() {
+    let cases = [
+        ("matchExpressions", "topology.kubernetes.io/zone", "c", "or add a node there"),
+        ("matchExpressions", "kubernetes.io/hostname", "c1", "bring node c1 back"),
+        ("matchFields", "metadata.name", "c1", "bring node c1 back"),
+    ];
+    for (kind, key, value, advice) in cases {
+        let term = json!({kind: [{"key": key, "operator": "In", "values": [value]}]});
+        let dump = Dump::of("day-two/zone-down-majority-pending").changed(|object| {
+            if object["kind"] == "Pod" && object["spec"]["nodeName"].is_null() {
+                object["spec"]["volumes"] = json!([]);
+                object["spec"]["affinity"] = json!({"nodeAffinity": {
+                    "requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]},
+                }});
+            }
+        });
+        why(&dump, "").says(advice);
+    }
+}
+
+#[test]
+fn a_zone_without_nodes_gets_a_node() {
+    let dump = Dump::of("reports/zone-without-node");
+    why(&dump, "ledger-2").says("To repair it, add a node in zone c.").omits("delete");
 }

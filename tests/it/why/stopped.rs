@@ -1,6 +1,6 @@
 //! In an outage, `why` starts with the databases that have stopped.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::command::Dump;
 
@@ -20,7 +20,7 @@ fn the_stopped_database_and_its_pods_come_first() {
     assert!(["locks-0", "locks-2", PEERS].iter().all(|it| before.contains(it)), "{text}");
     assert_eq!(text.matches("kubectl taint nodes b2").count(), 1, "{text}");
 
-    let report: Value = serde_json::from_str(&outage().ask("why -o json").text).unwrap();
+    let report = outage().json("why");
     assert_eq!(report["stopped"][0]["database"], "shop/locks");
     assert_eq!(report["pods"][0]["stopped"], report["stopped"]);
 }
@@ -28,7 +28,7 @@ fn the_stopped_database_and_its_pods_come_first() {
 #[test]
 fn only_the_databases_that_were_asked_about_are_called_stopped() {
     for name in ["shop/locks", "shop/locks-0"] {
-        assert!(outage().ask(&format!("why {name}")).text.starts_with(STOPPED), "{name}");
+        outage().ask(&format!("why {name}")).starts_with(STOPPED);
     }
     for words in ["why shop/ledger", "why shop/ledger-2"] {
         outage().ask(words).omits("has stopped");

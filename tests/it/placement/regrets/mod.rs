@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use self::cluster::{Cluster, Database, Engine, Host, Members, PROPERTIES};
 use self::judge::{Fault, fault};
+use crate::command::Answer;
 
 const STRATEGIES: [&str; 3] = ["quorate", "kube-scheduler", "hard"];
 
@@ -43,9 +44,7 @@ fn place<'a>(cluster: &'a Cluster, strategy: &str, name: &str) -> Vec<Vec<&'a Ho
 
     let program = std::env::var("QUORATE_REGRETS_PROGRAM");
     let mut command = Command::new(program.as_deref().unwrap_or(env!("CARGO_BIN_EXE_quorate")));
-    let output = command.args(["simulate", &folder, "--output=json"]).output().unwrap();
-    let report: Value =
-        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
+    let report = Answer::of(command.args(["simulate", &folder, "--output=json"])).json();
     let hosts = cluster.databases.iter().map(|database| {
         let new = (database.running.len()..database.size).filter_map(|member| {
             let name = database.pod_name(member);

@@ -1,0 +1,54 @@
+//! The reports in SARIF and JUnit.
+
+use serde_json::json;
+
+use crate::clusters::ZONE;
+use crate::clusters::objects::{TIKV, spread};
+use crate::command::{Dump, run};
+
+#[test]
+fn sarif_has_a_result_for_each_finding() {
+    let sarif = run("--output sarif --snapshot", &[TIKV]).quiet().json();
+    assert_eq!(sarif["version"], "2.1.0");
+    let results = sarif["runs"][0]["results"].as_array().unwrap();
+    let rules = sarif["runs"][0]["tool"]["driver"]["rules"].as_array().unwrap();
+    let report = run("-o json --snapshot", &[TIKV]).quiet().json();
+    assert_eq!(results.len(), report["findings"].as_array().unwrap().len());
+    for result in results {
+        let rule = rules.iter().find(|rule| rule["id"] == result["ruleId"]).unwrap();
+        for field in ["shortDescription", "fullDescription", "help"] {
+            assert!(rule[field]["text"].is_string(), "{rule}");
+        }
+        assert_eq!(result["locations"][0]["physicalLocation"]["region"]["startLine"], 1);
+        let fingerprint = &result["partialFingerprints"]["primaryLocationLineHash"];
+        let same = results
+            .iter()
+            .filter(|one| one["partialFingerprints"] == result["partialFingerprints"]);
+        assert!(fingerprint.is_string() && same.count() == 1, "{result}");
+    }
+}
+
+#[test]
+fn junit_passes_no_database_that_is_down_or_unknown() {
+    let sealed = Dump::of("reports/vault-sealed");
+    sealed.ask("-o junit").says("failures=\"1\"").says("<failure type=\"membersDown\"");
+    sealed.ask("-o junit --fail-on placement").says("failures=\"0\"").says("<skipped");
+
+    let unknown = Dump::of("inputs/no-zone");
+    unknown.ask("-o junit").says("failures=\"0\"").says("<skipped");
+    unknown.ask("-o junit --fail-on unknown").says("<failure type=\"incomplete\"");
+}
+
+#[test]
+fn control_characters_reach_neither_junit_nor_the_map() {
+    let odd = json!("<\u{1b}[2J\0\u{ffff}");
+    let dump = spread()
+        .set("ledger-0", "metadata.labels.app.kubernetes.io/instance", odd.clone())
+        .set("a1", &format!("metadata.labels.{ZONE}"), odd.clone())
+        .set("ledger", "metadata.annotations.quorate.dev/accept", odd);
+    for (format, expected) in [("junit", "&lt;\\u001b[2J"), ("text", "<\\u001b[2J")] {
+        let text = dump.ask(&format!("-o {format}")).text;
+        assert!(text.contains(expected), "{text}");
+        assert!(!text.contains(['\u{1b}', '\0', '\u{ffff}']), "{text:?}");
+    }
+}

@@ -1,0 +1,193 @@
+//! `what-if upgrade` on the dumps in `tests/data/upgrades`. Their right answers are model-labelled.
+
+use serde_json::{Value, json};
+
+use crate::command::{Dump, run, saved};
+
+fn case(name: &str) -> Dump {
+    Dump::of(&format!("upgrades/{name}"))
+}
+
+/// Each obstacle is a kind and an object. Any obstacle fails the gate.
+#[track_caller]
+fn check(dump: &Dump, flags: &str, outcome: &str, expected: &[&str]) -> Value {
+    let line = format!("what-if upgrade --fail-on stop,blocked -o json {flags}");
+    let report = run(&line, &[&dump.file()]).exits(i32::from(!expected.is_empty())).json();
+    let obstacles = report["obstacles"].as_array().unwrap();
+    let found =
+        obstacles.iter().map(|it| format!("{} {}", it["kind"], it["object"]).replace('"', ""));
+    assert_eq!(Vec::from_iter(found), expected);
+    assert!(obstacles.iter().all(|obstacle| obstacle["remedy"] != ""), "{report:#}");
+    assert_eq!(report["outcome"], outcome);
+    report
+}
+
+#[test]
+fn a_budget_that_never_lets_a_pod_go_is_named_once() {
+    let check = |name, flags, expected: &[&str]| check(&case(name), flags, "hangs", expected);
+    check("budget-allows-nothing", "", &["blocks db/ledger-pdb"]);
+    check("operator-budget", "--replace", &["blocks db/login-primary"]);
+    check("already-unready", "", &["blocks shop/web"]);
+    check("no-room-in-place", "", &["blocks shop/api"]);
+    check("two-budgets", "", &["blocks apps/search and apps/all-of-apps"]);
+    check("longhorn-last-copy", "", &["blocks longhorn-system/instance-manager-40243476"]);
+    let hosts =
+        ["blocks rook-ceph/rook-ceph-osd-host-n2", "blocks rook-ceph/rook-ceph-osd-host-n3"];
+    check("rook-osd-down", "", &hosts);
+}
+
+#[test]
+fn only_the_chosen_nodes_count() {
+    check(&case("budget-allows-nothing"), "n1 n3", "finishes", &[]);
+    check(&case("no-budget"), "-l topology.kubernetes.io/zone=a", "finishes", &[]);
+}
+
+#[test]
+fn local_data_is_lost_only_if_its_node_is_replaced() {
+    let dump = case("local-disks-replaced");
+    check(&dump, "--replace", "hangs", &["losesData db/events/brokers", "blocks db/events"]);
+    dump.ask("what-if upgrade --fail-on stop,blocked").exits(0).says("AKS replaces its nodes");
+}
+
+#[test]
+fn a_database_without_a_budget_fails_unless_it_is_accepted() {
+    let dump = case("no-budget");
+    check(&dump, "--replace", "finishes", &["mayStop db/catalog/replset"]);
+    dump.ask("what-if upgrade --replace --fail-on blocked").exits(0);
+
+    let gate = "what-if upgrade --replace --fail-on stop";
+    let by_file = dump.ask(&format!("{gate} --accept {}", saved("db/catalog: a cache")));
+    let annotated = dump.with("StatefulSet", |set| {
+        set["metadata"]["annotations"] = json!({"quorate.dev/accept": "a cache"});
+    });
+    for answer in [by_file, annotated.ask(gate)] {
+        answer.exits(0).says("Accepted: a cache");
+    }
+}
+
+#[test]
+fn healthy_clusters_pass_in_place() {
+    for name in ["cnpg-on-longhorn", "cnpg-on-local-disks", "rook", "etcd-on-local-disks"] {
+        check(&case(&format!("healthy-{name}")), "", "finishes", &[]);
+    }
+}
+
+#[test]
+fn healthy_clusters_pass_with_new_nodes() {
+    for name in ["zonal-pool", "full-pool-with-surge", "karpenter", "kafka-in-zones"] {
+        check(&case(&format!("healthy-{name}")), "--replace", "finishes", &[]);
+    }
+}
+
+#[test]
+fn harmless_effects_are_listed_and_pass() {
+    let check = |name: &str, field: &str, object: &str| {
+        let report = check(&case(name), "--replace", "finishes", &[]);
+        assert!(report[field].to_string().contains(object), "{report}");
+    };
+    check("healthy-single-database", "interrupted", "db/wiki");
+    check("healthy-bare-pod", "deletedPods", "default/debug");
+}
+
+#[test]
+fn guard_pods_of_openshift_return_with_their_nodes() {
+    for (namespace, outcome, expected) in
+        [("openshift-etcd", "finishes", &[][..]), ("own", "hangs", &["blocks own/guard"])]
+    {
+        let mut dump = case("healthy-single-database");
+        let labels = json!({"app": "guard"});
+        dump.0.extend(["n1", "n2", "n3"].map(|node| {
+            let metadata = json!({"name": node, "namespace": namespace, "labels": labels});
+            let spec = json!({"nodeName": node, "containers": [{"name": "guard"}]});
+            json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
+        }));
+        dump.0.push(json!({
+            "apiVersion": "policy/v1", "kind": "PodDisruptionBudget",
+            "metadata": {"name": "guard", "namespace": namespace},
+            "spec": {"minAvailable": 2, "selector": {"matchLabels": labels}},
+        }));
+        check(&dump, "", outcome, expected);
+    }
+}
+
+#[test]
+fn a_member_that_joins_a_sibling_blocks_a_later_drain_unless_it_waits_for_its_host() {
+    let dump = case("two-on-a-host");
+    check(&dump, "", "finishes", &[]);
+    let dump = dump.with("Pod", |pod| pod["spec"]["schedulerName"] = json!("default-scheduler"));
+    let report = check(&dump, "", "mayHang", &["blocks pg/pg"]);
+    let order = report["obstacles"][0]["order"].as_array().unwrap();
+    assert!(order.len() > 1 && order.ends_with(&[json!("n2")]), "{order:?}");
+}
+
+#[test]
+fn the_static_pods_of_the_control_plane_need_no_budget_and_lose_no_data() {
+    let mut dump = case("healthy-etcd-on-local-disks").with("Pod", |pod| {
+        pod["metadata"]["ownerReferences"][0]["kind"] = json!("Node");
+        pod["spec"]["volumes"] = json!([{"name": "data", "hostPath": {"path": "/var/lib/etcd"}}]);
+    });
+    dump.0.retain(|object| object["kind"] == "Node" || object["kind"] == "Pod");
+    check(&dump, "", "finishes", &[]);
+    check(&dump, "--replace", "finishes", &[]);
+}
+
+#[test]
+fn an_empty_dir_loses_the_data_of_a_single_database() {
+    let wiped = |name| {
+        let volumes = json!([{"name": "data", "emptyDir": {}}]);
+        case(name).with("Pod", |pod| pod["spec"]["volumes"] = volumes.clone())
+    };
+    wiped("healthy-single-database")
+        .ask("what-if upgrade --fail-on stop")
+        .exits(1)
+        .says("Data is lost in db/wiki");
+    let report = check(&wiped("healthy-etcd-on-local-disks"), "", "finishes", &[]);
+    assert_eq!(report["wiped"], json!(["db/locks/members"]));
+}
+
+#[test]
+fn a_local_volume_without_a_pod_is_lost_too_and_can_be_accepted() {
+    let mut dump = case("healthy-etcd-on-local-disks")
+        .with("StatefulSet", |set| set["spec"]["replicas"] = json!(0));
+    dump.0.retain(|object| object["kind"] != "Pod");
+    check(&dump, "n3 --replace", "finishes", &["losesData db/data-locks-2"]);
+    let accept = saved("db/data-locks-2: old");
+    dump.ask(&format!("what-if upgrade n3 --replace --fail-on stop --accept {accept}"))
+        .exits(0)
+        .says("All obstacles are accepted");
+
+    let owners = json!([{"kind": "Pod", "name": "job", "controller": true}]);
+    let dump =
+        dump.with("PersistentVolumeClaim", |it| it["metadata"]["ownerReferences"] = owners.clone());
+    check(&dump, "--replace", "finishes", &[]);
+}
+
+#[test]
+fn a_vault_that_waits_for_its_own_node_may_stay_sealed() {
+    let mut dump = case("healthy-vault-with-auto-unseal")
+        .with("Pod", |pod| pod["spec"]["containers"][0]["env"] = json!([]));
+    assert!(
+        check(&dump, "--replace", "finishes", &[])["unknownReturns"]["db/secrets-0"].is_string()
+    );
+    let used = Vec::from_iter(dump.0.iter().map(|object| object["spec"]["nodeName"].clone()));
+    dump.0.retain(|object| object["kind"] != "Node" || used.contains(&object["metadata"]["name"]));
+    assert!(check(&dump, "", "finishes", &[])["unknownReturns"]["db/secrets-0"].is_string());
+}
+
+#[test]
+fn an_old_cordon_is_named_if_it_keeps_a_member_from_its_disk() {
+    let dump = case("healthy-etcd-on-local-disks").with("Node", |node| {
+        node["spec"]["unschedulable"] = json!(node["metadata"]["name"] == "n1")
+    });
+    dump.ask("what-if upgrade").says("First uncordon n1");
+}
+
+#[test]
+fn a_replica_that_starts_is_no_reason_to_give_up_the_budget() {
+    let dump = case("healthy-cnpg-on-local-disks").with("Pod", |pod| {
+        if pod["metadata"]["labels"]["cnpg.io/instanceRole"] == "replica" {
+            pod["status"] = json!({"phase": "Pending"});
+        }
+    });
+    dump.ask("what-if upgrade").says("First wait until all members").omits("enablePDB");
+}
