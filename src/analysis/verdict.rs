@@ -15,8 +15,8 @@ pub(crate) const LEFT_OUT: &str = "its pods are not known";
 
 /// The rating of each database, which is that of its worst part.
 pub(crate) struct Verdict {
-    /// By `namespace/name`: the rating of the database's worst group, and whether that group could
-    /// not lose a member even when complete.
+    /// For each database, by `namespace/name`: the rating of its worst group, and whether the loss
+    /// of one voter would stop that group even if all its members ran.
     ratings: BTreeMap<String, (Rating, bool)>,
 }
 

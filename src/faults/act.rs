@@ -35,7 +35,7 @@ pub enum Act {
     Edit(PodKey, Instant),
     /// The node's kubelet rejects a pod, regardless of the pod's requests.
     Reject(PodKey),
-    /// A node is changed at random, for example tainted or shrunk, or is deleted.
+    /// The node with this key is deleted, or gets a random change such as a taint or less CPU.
     Flap(PodKey),
     Restore(Box<api::Node>),
     /// The pods of this deleted node are removed, unless the node exists again.

@@ -235,8 +235,8 @@ impl Snapshot {
         is_new
     }
 
-    /// Forgets a deleted custom resource. Returns whether the snapshot had it, but always false for
-    /// an object about admission, which does not affect pending pods.
+    /// Forgets a deleted custom resource. Returns whether that can matter to pending pods: false if
+    /// the resource was unknown, or was a rule of admission, such as a quota or a webhook.
     pub fn remove_custom_resource(&mut self, key: &PodKey, uid: &Str) -> bool {
         self.admission.remove(key, uid);
         if self.node_pools.remove(&(key.name.clone(), uid.clone())) {

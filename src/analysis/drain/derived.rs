@@ -1,7 +1,7 @@
 //! The PodDisruptionBudgets that operators would create for the custom resources in manifests.
 //!
-//! Manifests do not have these budgets, although they decide whether a drain ends. So a missing
-//! budget proves nothing there, and an answer names the databases whose budgets are not known.
+//! Operators create these budgets at run time, so manifests lack them, but they can block a drain.
+//! Reports on drains therefore name the databases whose budgets Quorate cannot derive.
 
 use std::collections::BTreeSet;
 
