@@ -1,6 +1,7 @@
 //! `quorate bench` orders databases until a cluster is full.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 
 use serde_json::{Value, json};
 
@@ -159,23 +160,40 @@ fn what_cannot_be_measured_is_refused_with_a_reason() {
 #[test]
 #[ignore = "needs an optimized build"]
 fn the_built_in_suite_gives_the_table_of_the_readme() {
-    let readme = include_str!("../../../README.md").to_lowercase();
-    let row = |text: &str| -> Vec<&str> {
-        let found = readme.lines().find(|line| line.starts_with('|') && line.contains(text));
-        found.unwrap_or_else(|| panic!("no row has `{text}`")).split('|').collect()
-    };
-    let columns = ["quorate", "kube-scheduler", "hard", "soft"]
-        .map(|name| row("kube-scheduler").iter().position(|cell| cell.contains(name)).unwrap());
-    let rows = ["plain statefulsets", "several statefulsets", "racks", "redis cluster"].map(row);
+    let readme = "README.md";
+    let page = "docs/reference/bench.md";
+    let rows = ["plain statefulsets in zones |", "several statefulsets", "racks", "redis cluster"];
     for seeds in ["1..11", "11..21", "21..31"] {
         let report = answer(&format!("bench --seeds {seeds}"));
         for (at, row) in rows.iter().enumerate() {
-            for (counts, column) in list(&report["situations"][at]["results"]).iter().zip(columns) {
-                let range = numbers(row[column]);
-                let range = range[0]..=range[range.len() - 1];
-                assert!(range.contains(&printed_share(counts)), "{seeds}: {row:?}: {counts}");
-            }
+            check_row(page, row, &report["situations"][at]);
         }
+        if seeds == "1..11" {
+            check_row(readme, "zones, 75 % full", &report["situations"][0]);
+            check_row(readme, "racks, 75 % full", &report["situations"][2]);
+        }
+    }
+    let full = answer("bench --load 95");
+    for file in [readme, page] {
+        check_row(file, "zones, 95 % full", &full["situations"][0]);
+    }
+    check_row(page, "several statefulsets, 95 % full", &full["situations"][1]);
+}
+
+/// Each result of a situation is within the range that a row of a page's table gives for it.
+#[track_caller]
+fn check_row(file: &str, title: &str, situation: &Value) {
+    let page = fs::read_to_string(file).unwrap().to_lowercase();
+    let row = |text: &str| -> Vec<&str> {
+        let found = page.lines().find(|line| line.starts_with('|') && line.contains(text));
+        found.unwrap_or_else(|| panic!("no row of {file} has `{text}`")).split('|').collect()
+    };
+    let columns = ["quorate", "kube-scheduler", "hard", "soft"]
+        .map(|name| row("kube-scheduler").iter().position(|cell| cell.contains(name)).unwrap());
+    for (counts, column) in list(&situation["results"]).iter().zip(columns) {
+        let range = numbers(row(title)[column]);
+        let range = range[0]..=range[range.len() - 1];
+        assert!(range.contains(&printed_share(counts)), "{file}: {title}: {counts}");
     }
 }
 
