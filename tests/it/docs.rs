@@ -8,7 +8,7 @@ use quorate::analysis::conformance::ConformanceReport;
 use quorate::metrics;
 use quorate::plugin::{NodeIndex, PodInfo, View};
 
-use crate::command::quorate;
+use crate::command::run;
 
 /// Folders that are not part of the source.
 const FOREIGN: [&str; 2] = ["target", ".git"];
@@ -170,8 +170,7 @@ fn text_of(svg: &str) -> String {
 fn the_picture_of_the_terminal_shows_what_the_program_prints() {
     let picture = text_of(&read("docs/images/terminal.svg"));
     let (command, shown) = picture.split_once('\n').unwrap();
-    let arguments: Vec<&str> = command.strip_prefix("$ quorate ").unwrap().split(' ').collect();
-    let printed = String::from_utf8(quorate(&arguments).stdout).unwrap();
+    let printed = run(command.strip_prefix("$ quorate ").unwrap(), &[]).stdout;
     let printed = printed.replace(env!("CARGO_BIN_EXE_quorate"), "quorate");
     assert_eq!(shown.trim_end(), printed.trim_end(), "to update it: cargo run --example pictures");
 }
@@ -204,10 +203,8 @@ fn the_table_of_metrics_matches_the_program() {
 #[cfg(feature = "kubernetes")]
 fn the_table_of_flags_matches_the_program() {
     use std::collections::BTreeMap;
-    use std::process::Command;
 
-    let help = Command::new(env!("CARGO_BIN_EXE_quorate")).args(["run", "--help"]).output();
-    let help = String::from_utf8(help.unwrap().stdout).unwrap();
+    let help = run("run --help", &[]).stdout;
     // Each flag, with all lines until the next one.
     let mut flags = BTreeMap::new();
     for part in help.split("\n      --").skip(1).filter(|part| !part.starts_with("help")) {
