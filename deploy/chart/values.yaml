@@ -221,8 +221,8 @@ userRoles:
 flowSchema:
   enabled: false
 
-# Check regularly whether one failure would stop a database. If so, the Job fails. Its log shows what
-# to do.
+# Check regularly whether one failure would stop a database that a better placement or more failure
+# domains would protect. If so, the Job fails. Its log shows what to do.
 audit:
   enabled: false
   # As in crontab.

@@ -119,6 +119,7 @@ fn check_generated(path: &str, expected: &str) {
     assert!(
         found == expected,
         "{path} is not up to date. Run this:\n\
+        {UPDATE}=1 cargo test --test it chart::presets\n\
         {UPDATE}=1 .ci/live chart::"
     );
 }
