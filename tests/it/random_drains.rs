@@ -322,9 +322,8 @@ impl<'a> Site<'a> {
                 .collect();
             left.iter().for_each(|pod| self.evict(&pod["metadata"]));
 
-            let versions =
-                pods.iter().chain(&budgets).map(|own| &own["metadata"]["resourceVersion"]);
-            let state: String = versions.map(Value::to_string).collect();
+            let versions = budgets.iter().map(|own| own["metadata"]["resourceVersion"].to_string());
+            let state: String = pods.iter().map(state_of).chain(versions).collect();
             if state != last.0 {
                 last = (state, Instant::now());
             }
@@ -386,4 +385,16 @@ impl<'a> Site<'a> {
         wait_for("the end of a cluster's pods", TIMEOUT, is_empty);
         self.nodes.iter().for_each(|name| _ = self.rig.cluster.delete::<Node>("", name));
     }
+}
+
+/// A pod without what changes while it stays where it is. The condition of a pending pod counts the
+/// nodes of all sites, so its version changes whenever another site replaces a node.
+fn state_of(pod: &Value) -> String {
+    let mut pod = pod.clone();
+    pod["metadata"]["resourceVersion"].take();
+    pod["metadata"]["managedFields"].take();
+    for condition in pod["status"]["conditions"].as_array_mut().into_iter().flatten() {
+        *condition = json!([condition["type"], condition["status"], condition["reason"]]);
+    }
+    pod.to_string()
 }

@@ -11,6 +11,7 @@ use std::sync::mpsc::{Sender, channel};
 use std::thread;
 use std::time::Duration;
 
+use k8s_openapi::api::core::v1::Pod;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use serde_json::json;
@@ -100,8 +101,14 @@ fn what_ends_with_kube_scheduler_ends_with_quorate_and_evicts_no_more() {
     let faults: Vec<String> = played.iter().flat_map(|history| history.faults(&rig)).collect();
     report(&played);
     assert!(faults.is_empty(), "{}", faults.join("\n"));
+    // A crash can cut a deletion short, which leaves a hold terminating. In a real cluster, the
+    // garbage collector of pods removes it, but this control plane runs none.
+    let has_ended = |hold: &Pod| {
+        let node = hold.status.as_ref().and_then(|status| status.nominated_node_name.as_deref());
+        hold.metadata.deletion_timestamp.is_some() && node.is_none_or(str::is_empty)
+    };
     wait_for("the end of Quorate's own pods", Duration::from_secs(30), || {
-        rig.uids(HOLDS).is_empty().then_some(())
+        rig.cluster.list::<Pod>(HOLDS).iter().all(has_ended).then_some(())
     });
 }
 
