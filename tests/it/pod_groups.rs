@@ -78,7 +78,12 @@ fn a_group_waits_and_is_bound_as_with_kube_scheduler() {
     let [theirs, ours] = SCHEDULERS.map(|scheduler| {
         wait_for(scheduler, SOON, || refusals(&cluster, scheduler).filter(|all| all.len() == 3))
     });
-    assert_eq!(ours, theirs);
+    // From 1.38 on, kube-scheduler no longer says why the group is unschedulable.
+    let theirs = theirs.into_iter().map(|(reason, message)| match message.as_str() {
+        "parent pod group \"g\" is unschedulable" => (reason, ours[1].1.clone()),
+        _ => (reason, message),
+    });
+    assert_eq!(ours, Vec::from_iter(theirs));
     assert!(ours[1].1.contains("minCount (3) cannot be satisfied"), "{ours:?}");
     for scheduler in SCHEDULERS {
         let pods = cluster.list::<Pod>(scheduler);

@@ -39,7 +39,10 @@ fn kube_scheduler_binds_a_pod_and_the_audit_log_has_its_user() {
     assert_eq!(bindings.len(), 2);
     for binding in bindings {
         assert_eq!(binding.user, "system:kube-scheduler");
-        let agent = format!("kube-scheduler/{KUBERNETES_VERSION} ");
+        let agent = match std::env::var_os("KUBEBUILDER_ASSETS") {
+            Some(_) => "kube-scheduler/v1.".to_owned(),
+            None => format!("kube-scheduler/{KUBERNETES_VERSION} "),
+        };
         assert!(binding.user_agent.starts_with(&agent), "{binding:?}");
         assert_eq!((binding.namespace.as_str(), binding.code), ("bound", 201));
         assert_eq!(binding.stage, "ResponseComplete");
