@@ -97,8 +97,7 @@ fn replay(seed: u64) -> usize {
     let mut groups = ClusterStanding::of(&view, &domains).groups;
     // Count as the plan does: leave out the databases that are down, which no plan can help, and
     // include the failures that only may stop a database.
-    let running = running(&objects);
-    groups.retain(|group| running.contains(&group.key.to_string()));
+    groups.retain(|group| !group.is_down());
     let lost: usize = groups.iter().map(|group| Stops::of(group, &domains).own().count()).sum();
     assert_eq!(lost, plan.after.stops, "cluster {seed}");
     plan.moves.len()
