@@ -400,7 +400,7 @@ mod tests {
         let db = |name: &str| pod(name).labels(labels).spread(1, "zone", "DoNotSchedule", labels);
         let nodes = [zoned("a", "x"), zoned("c", "y")];
         let nodes = nodes.map(|n| (PodKey::new("", n.metadata.name.clone()), Arc::new(n))).into();
-        let check = |placed: &[(&str, &str, bool)], expected: bool| {
+        let check = |placed: &[(&str, &str, bool)], cpu: &str, expected: bool| {
             let pods = placed.iter().map(|(name, node, doubtful)| {
                 (db(name).requests(&[("cpu", "500m")]).build(), Str::from(*node), *doubtful)
             });
@@ -409,7 +409,7 @@ mod tests {
             let placed =
                 placed.map(|(pod, node, doubtful)| PodOnNode { pod, node, doubtful: *doubtful });
             let scene = Scene { nodes: &nodes, placed: placed.collect() };
-            let pod = db("p").requests(&[("cpu", "600m")]).build();
+            let pod = db("p").requests(&[("cpu", cpu)]).build();
             assert_eq!(
                 scene.surely_takes(&pod, "a"),
                 expected,
@@ -417,12 +417,14 @@ mod tests {
                 placed = scene.placed.len()
             );
         };
-        check(&[], true);
+        check(&[], "600m", true);
         // The doubtful pod may take the room that `p` needs.
-        check(&[("q", "a", true)], false);
+        check(&[("q", "a", true), ("r", "c", false)], "600m", false);
+        check(&[("q", "a", true), ("r", "c", false)], "500m", true);
         // The spread constraint allows a second pod on `a` only if the doubtful pod on `c` counts.
-        check(&[("q", "a", false), ("r", "c", true)], false);
-        check(&[("r", "c", true)], true);
+        check(&[("q", "a", false), ("r", "c", true)], "500m", false);
+        check(&[("q", "a", false), ("r", "c", false)], "500m", true);
+        check(&[("r", "c", true)], "600m", true);
     }
 
     #[test]
