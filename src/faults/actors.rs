@@ -37,7 +37,8 @@ impl World<'_> {
             self.create(pod);
         }
         self.create_workloads();
-        for (at, act) in std::mem::take(&mut self.plan.acts) {
+        // The plan keeps its acts, because a node is dead for a while before its outage begins.
+        for (at, act) in self.plan.acts.clone() {
             self.push(at, WorldEvent::Act(act));
         }
     }

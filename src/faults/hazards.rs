@@ -123,3 +123,35 @@ fn set_revision(pod: &mut api::Pod, revision: &str) {
     let others = labels.filter(|(key, _)| *key != REVISION);
     pod.metadata.labels = others.chain([(REVISION, revision)]).collect();
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::api::Object as _;
+    use crate::config::resolve;
+    use crate::faults::fault::FaultSet;
+    use crate::faults::plan::{RunPlan, Scope};
+    use crate::faults::world::Setup;
+    use crate::plugins::registry;
+
+    #[test]
+    fn a_node_stops_renewing_its_lease_while_it_still_looks_ready() {
+        let registry = registry();
+        let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
+        let setup = Setup { configuration: &configuration, registry: &registry };
+        let mut plan = RunPlan::new(0, &Scope { faults: FaultSet::NONE, ..Scope::default() });
+        let key = plan.nodes[0].key();
+        let at = |seconds| Instant(0).plus(Duration::from_secs(seconds));
+        let outage = Act::Controller(ControllerAct::Outage(vec![key.clone()]));
+        plan.acts = vec![(at(10).plus(UNNOTICED_FOR), outage)];
+        let mut world = World::new(setup, plan, false).unwrap();
+
+        let [alive, just_dead, long_dead] = [0, 10, 50].map(|seconds| {
+            world.run_until(at(seconds)).unwrap();
+            assert!(is_node_ready(&world.history.nodes[&key]));
+            world.read_lease(&key.name).unwrap()
+        });
+        assert_ne!(alive, just_dead);
+        assert_eq!(just_dead, long_dead);
+    }
+}
