@@ -169,8 +169,8 @@ impl Obstacle {
                 "operators",
                 format!("{title} has no field for the schedulerName of {databases}"),
                 format!(
-                    "set admission.enabled or webhook.enabled in the chart, and give their \
-                     namespaces the label {label}={enabled}"
+                    "set webhook.enabled in the chart (or admission.enabled with Kubernetes 1.36 \
+                     or newer), and give their namespaces the label {label}={enabled}"
                 ),
             ),
         };

@@ -47,6 +47,7 @@ fn operators_without_a_field_and_third_schedulers_are_named() {
         });
         let answer = dump.ask("check");
         answer.says_if(is_named, "no field for the schedulerName of shop/db");
+        answer.says_if(is_named, "admission.enabled with Kubernetes 1.36 or newer");
         answer.exits(0);
     }
 }
