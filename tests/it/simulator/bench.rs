@@ -176,8 +176,8 @@ fn the_built_in_suite_gives_the_table_of_the_readme() {
     let full = answer("bench --load 95");
     for file in [readme, page] {
         check_row(file, "zones, 95 % full", &full["situations"][0]);
+        check_row(file, "several statefulsets, 95 % full", &full["situations"][1]);
     }
-    check_row(page, "several statefulsets, 95 % full", &full["situations"][1]);
 }
 
 /// Each result of a situation is within the range that a row of a page's table gives for it.
