@@ -144,11 +144,19 @@ pub enum Bug {
     TrustStartingMember,
     /// Claims are written and pods are bound before their room is held.
     ClaimBeforeHold,
+    /// The filter that limits the members in a failure domain refuses no node.
+    IgnoreDomainLimits,
+    /// Like `IgnoreDomainLimits`, and the score ignores the other members too.
+    IgnoreSiblings,
+    /// No member waits for a safer node.
+    NeverWait,
+    /// No room is held for a member that restarts.
+    NoHoldForRestart,
 }
 
 impl Bug {
     /// All bugs that a run without repair finds.
-    pub const ALL: [Self; 50] = [
+    pub const ALL: [Self; 54] = [
         Self::ForgetOnTimeout,
         Self::NoRecheck,
         Self::SkipFence,
@@ -199,6 +207,10 @@ impl Bug {
         Self::EvictTwice,
         Self::RepostAtOnce,
         Self::EvictWithoutRecheck,
+        Self::IgnoreDomainLimits,
+        Self::IgnoreSiblings,
+        Self::NeverWait,
+        Self::NoHoldForRestart,
     ];
 
     /// The bugs that only a run with repair finds.

@@ -12,6 +12,7 @@ use crate::framework::Framework;
 use crate::groups::Membership;
 use crate::model::{Instant, Str, later};
 use crate::placement::unknown_required_level;
+use crate::planted::{Bug, planted};
 use crate::plugins::FatalPlaces;
 use crate::queue::QueuedPod;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
@@ -125,7 +126,7 @@ impl Scheduler {
             refusal,
             first_seen: self.time_of(self.queue.get(&pod.uid)?.first_seen),
         };
-        question.decide(node)
+        question.decide(node).filter(|_| !planted(Bug::NeverWait))
     }
 
     /// Warns at a member's first attempt if its policy requires spreading over a kind of failure

@@ -9,6 +9,7 @@ use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose};
 use crate::cache::PodState;
 use crate::framework::{EXTENDERS, Framework};
 use crate::model::{Instant, PodKey, Str, Taint, later};
+use crate::planted::{Bug, planted};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::growth::{Growth, zone_of};
 use crate::plugins::usable::{new_claims, selected_node};
@@ -84,7 +85,7 @@ impl Scheduler {
             && pod.has_claims()
             && is_recreated(pod)
             && self.frameworks.contains_key(&pod.template.scheduler_name);
-        if may_return {
+        if may_return && !planted(Bug::NoHoldForRestart) {
             self.holds.departures.insert(pod.key.clone(), pod.clone());
         }
     }

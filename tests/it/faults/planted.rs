@@ -57,6 +57,10 @@ const SEARCHED: &[(Bug, &str, u64)] = &[
     (Bug::OverlookRenewal, "L1", 4),
     (Bug::RepostAtOnce, "S8", 48),
     (Bug::EvictWithoutRecheck, "S14", 78),
+    (Bug::IgnoreDomainLimits, "S28", 0),
+    (Bug::IgnoreSiblings, "S28", 0),
+    (Bug::NeverWait, "S28", 0),
+    (Bug::NoHoldForRestart, "S29", 0),
     // These need a run with repair.
     (Bug::EvictBeforeStored, "S17", 188),
     (Bug::EvictOldVersion, "S19", 13),

@@ -24,6 +24,7 @@ use crate::framework::{
 };
 use crate::groups::{Membership, Mode};
 use crate::placement::{FailureDomains, HOST, TopologyMemo, UnitKind, levels_at_stake, levels_of};
+use crate::planted::{Bug, planted};
 use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::eligible_nodes;
@@ -258,7 +259,8 @@ impl DomainLimits {
 
 impl<F: FnOnce() -> DomainLimits> Filter for LimitFilter<F> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
-        if nodes.len() < 2 && !self.has_required_level {
+        let is_off = planted(Bug::IgnoreDomainLimits) || planted(Bug::IgnoreSiblings);
+        if is_off || (nodes.len() < 2 && !self.has_required_level) {
             return;
         }
         let mut open = nodes.clone();

@@ -21,6 +21,7 @@ use crate::framework::{
 };
 use crate::groups::{Membership, ordinal};
 use crate::placement::{DownReason, FailureDomains, Health, TopologyMemo, UnitKind};
+use crate::planted::{Bug, planted};
 use crate::snapshot::{DomainSums, NodeIndex, NodeSet, PodInfo, View};
 
 pub const NAME: &str = "QuorumSpread";
@@ -182,6 +183,9 @@ impl<'a> MembersNearby<'a> {
 
 impl Score for MembersNearby<'_> {
     fn score(&self, scores: &mut [i64]) {
+        if planted(Bug::IgnoreSiblings) {
+            return;
+        }
         for (sums, weight) in &self.levels {
             let most = sums.touched().iter().map(|domain| sums.get(*domain)).max().unwrap_or(1);
             for (node, score) in self.nodes.iter().zip(&mut *scores) {
