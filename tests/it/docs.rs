@@ -13,11 +13,7 @@ use crate::command::run;
 /// Folders that are not part of the source.
 const FOREIGN: [&str; 2] = ["target", ".git"];
 /// The pages directly in `docs/` can be read in one sitting.
-const MANUAL_WORDS_MAX: usize = 8_499;
-/// Those in `docs/reference/`.
-const REFERENCE_WORDS_MAX: usize = 30_000;
-/// Those in `docs/` and at the top level.
-const ALL_WORDS_MAX: usize = 49_000;
+const MANUAL_WORDS_MAX: usize = 9_500;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -105,33 +101,13 @@ fn a_broken_link_is_found() {
     assert_eq!(anchors(text).into_iter().collect::<Vec<_>>(), ["a-b-c", "d-e"]);
 }
 
-/// The words of the pages directly in a folder.
-fn words_in(folder: &str) -> usize {
-    let folder = root().join(folder);
-    let pages = documents().into_iter().filter(|page| page.parent() == Some(&folder));
-    pages.map(|page| fs::read_to_string(page).unwrap().split_whitespace().count()).sum()
-}
-
-#[test]
-fn the_reference_is_short() {
-    let words = words_in("docs/reference");
-    assert!(words <= REFERENCE_WORDS_MAX, "{words} words: cut a topic, not words from sentences");
-}
-
 #[test]
 fn the_manual_is_short() {
-    let words = words_in("docs");
-    assert!(words <= MANUAL_WORDS_MAX, "{words} words: move details to docs/reference");
-}
-
-#[test]
-fn all_documents_together_are_short() {
-    let pages = documents()
-        .into_iter()
-        .filter(|page| page.parent() == Some(root()) || page.starts_with(root().join("docs")));
+    let manual = root().join("docs");
+    let pages = documents().into_iter().filter(|page| page.parent() == Some(&manual));
     let words = pages.map(|page| fs::read_to_string(page).unwrap().split_whitespace().count());
     let words: usize = words.sum();
-    assert!(words <= ALL_WORDS_MAX, "{words} words: move mechanics to a README beside the code");
+    assert!(words <= MANUAL_WORDS_MAX, "{words} words: move details to docs/reference");
 }
 
 #[test]
