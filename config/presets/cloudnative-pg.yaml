@@ -32,6 +32,8 @@ parts:
     spec.minSyncReplicas does not count, because the operator lowers it to the ready replicas.
   remedy:
     promotedBy: [cloudnative-pg, cnpg-controller-manager]
+    # reconcileResources in internal/controller/cluster_controller.go, at allInstancesAreActive
+    awaitsPendingPods: true
     ownHosts: {field: spec.affinity.podAntiAffinityType, value: required, weight: 100}
     spread: {field: spec.topologySpreadConstraints}
     antiAffinity: spec.affinity.additionalPodAntiAffinity

@@ -223,6 +223,9 @@ pub struct SaferPlaces {
     /// scale-down are included if an autoscaler can add a node to their domain. So are cordoned
     /// hosts, if the pod would otherwise share a host with another member.
     pub(crate) protecting: NodeSet,
+    /// Those cordoned hosts of `protecting` that the pod can do without: sharing a host is known to
+    /// be safe, and no volume would keep the pod on the shared one.
+    pub(crate) spare_hosts: NodeSet,
     /// How long the pod waits at most.
     pub patience: Duration,
     /// Whether a policy or a plugin has chosen `patience`.
@@ -248,6 +251,7 @@ impl From<BetterNodes> for SaferPlaces {
         Self {
             out_of_reach: nodes.clone(),
             protecting: nodes.clone(),
+            spare_hosts: NodeSet::default(),
             nodes,
             zones: Vec::new(),
             lost_hosts: Vec::new(),

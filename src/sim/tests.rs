@@ -1,10 +1,12 @@
 //! Small clusters, simulated from start to end: who waits, for how long, and who does not.
 
 mod bad_days;
+mod behind;
 mod extenders;
 mod histories;
 mod holds;
 mod neighbours;
+mod new_databases;
 mod one_answer;
 mod passing_states;
 mod phases;

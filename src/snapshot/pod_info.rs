@@ -166,6 +166,7 @@ impl PodInfo {
         self.labels != before.labels
             || self.terminating != before.terminating
             || self.unready != before.unready
+            || (self.start_failure.is_some() && before.start_failure.is_none())
             || self.template != before.template
     }
 

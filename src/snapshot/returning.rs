@@ -25,12 +25,17 @@ impl Returning {
     pub(crate) fn until(pod: &PodInfo) -> Option<Timestamp> {
         pod.creation_time().map(|time| later(time, NODE_START_MAX))
     }
+
+    pub(crate) fn remove(&mut self, name: &Str) {
+        self.names.remove(name);
+        self.overlay.added.retain(|(pod, _)| pod.key.name != *name);
+    }
 }
 
 impl View<'_> {
-    /// Returns the voters in a pending pod's database whose own pods are being replaced. A voter
-    /// without a pod is included only if its StatefulSet would create the pod now, or if this view
-    /// has a hold for it.
+    /// Returns the voters in a pending pod's database whose own pods are being replaced. A voter is
+    /// left out if its controller creates the next pod only after a pod that is stuck, such as this
+    /// one. A voter without a pod must be of a StatefulSet, or have a hold in this view.
     pub(crate) fn returning_siblings(&self, pod: &PodInfo) -> Returning {
         let snapshot = self.snapshot();
         let groups = snapshot.groups();
@@ -49,13 +54,21 @@ impl View<'_> {
                 (!has_pod).then(|| Arc::new(pod.stand_in(key.clone(), key.to_string().into())))
             });
 
+            let is_stuck = |other: &PodInfo| match snapshot.node_of(&other.uid) {
+                Some(_) => other.start_failure.is_some() && !other.terminating,
+                None => other.unscheduled.is_some(),
+            };
+            let stuck = group.pods().filter(|other| is_stuck(other)).map(|other| &other.key);
+            let stuck: Vec<&PodKey> = stuck.chain([&pod.key]).collect();
+
             let with_node = ending.chain(&expected).map(|it| (it.pod.clone(), Some(it.node)));
             for (other, node) in
                 with_node.chain(pending.cloned().chain(absent).map(|it| (it, None)))
             {
                 let has_successor = group.waiting.values().any(|next| next.key == other.key);
                 let gets_successor = groups.is_wanted_by_set(&other.key) != Some(false)
-                    && !groups.starts_after(&other.key, &pod.key);
+                    && !membership.definition.remedy.awaits_pending_pods
+                    && stuck.iter().all(|stuck| !groups.starts_after(&other.key, stuck));
                 let mut claims = groups.claims_in_template(&other.key);
                 claims.extend(other.named_claims().cloned());
                 claims.retain(|claim| pod.named_claims().all(|own| own != claim));

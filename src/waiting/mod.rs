@@ -20,7 +20,7 @@ mod words;
 use jiff::Timestamp;
 
 pub(crate) use self::landing::{Landing, TieBreaker};
-pub(crate) use self::need::{is_needed, may_have_run};
+pub(crate) use self::need::{is_needed, may_have_run, new_until};
 pub(crate) use self::room::{Obstacle, Room, closed_nodes, is_about_to_open, without_new_claims};
 use self::rule::Facts;
 pub(crate) use self::rule::{LONG_WAIT, SHORT_WAIT};
@@ -94,7 +94,9 @@ impl<'a> Question<'a> {
     /// fits now. None if no other place would be safer.
     pub(crate) fn decide(&self, node: NodeIndex) -> Option<Delay> {
         let Self { framework, view, pod, .. } = *self;
-        let (plugin, safer) = framework.safer_places(pod, view, node, &closed_nodes(view))?;
+        let expected = need::places_ahead(pod, node, view, self.domains).map(|it| view.with(it));
+        let expected = expected.as_ref().unwrap_or(view);
+        let (plugin, safer) = framework.safer_places(pod, expected, node, &closed_nodes(view))?;
 
         let now = view.snapshot().time;
         let from = self.left_node();

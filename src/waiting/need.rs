@@ -1,12 +1,16 @@
 //! Whether a database has data, and whether it can do without a pending member.
 
+use std::sync::Arc;
+
 use jiff::Timestamp;
 
 use super::rule::{LONG_WAIT, SHORT_WAIT};
-use crate::model::{PodKey, Str, later};
+use crate::groups::{Primary, Restart};
+use crate::model::{CORDONED, PodKey, Str, later};
 use crate::placement::{DownReason, FailureDomains, GroupStanding, Health, State};
+use crate::safety::restart_of;
 use crate::snapshot::volumes::ClaimInfo;
-use crate::snapshot::{CREATED_TOGETHER, Member, PodInfo, Returning, View};
+use crate::snapshot::{CREATED_TOGETHER, Member, NodeIndex, Overlay, PodInfo, Returning, View};
 
 /// From when a database that has data needs the pod. None if it serves without the pod, or has no
 /// volume yet.
@@ -20,11 +24,15 @@ pub(super) fn needed_from(
 
 /// Whether a database does not serve without this pending pod. Members that are starting count as
 /// working, and so do new ones for which room is being made. For an empty member, so do those that
-/// restart: they are back before it has copied the data, and its volume would be for good.
+/// restart: they are back before it has copied the data, and its volume would be for good. For a
+/// member that is behind, so does a primary that restarts.
 pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
     let view = &view.with_nominated(pod);
     let is_empty = !may_have_run(pod, view);
-    let returning = if is_empty { view.returning_siblings(pod) } else { Returning::default() };
+    let returning = match is_empty {
+        true => view.returning_siblings(pod),
+        false => returning_ahead(pod, view, domains).unwrap_or_default(),
+    };
     let view = &view.with(returning.overlay);
     let snapshot = view.snapshot();
     let restarts = |other: &PodInfo| {
@@ -47,15 +55,68 @@ pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains
         }
     };
 
-    view.memberships(pod)
-        .iter()
-        .filter(|membership| membership.voter)
-        .filter_map(|member| GroupStanding::in_state(view, domains, &member.key, State::Placement))
-        .any(|group| {
-            let has_restart = is_empty && group.pods.voters().any(|other| restarts(&other.pod));
-            let lost = group.pods.voters().filter(|member| is_lost(member, has_restart));
-            group.stops_without(&lost.map(|member| member.pod.uid.clone()).collect())
-        })
+    groups_of(pod, view, domains).iter().any(|group| {
+        let has_restart = is_empty && group.pods.voters().any(|other| restarts(&other.pod));
+        let lost = group.pods.voters().filter(|member| is_lost(member, has_restart));
+        group.stops_without(&lost.map(|member| member.pod.uid.clone()).collect())
+    })
+}
+
+/// Puts the siblings that a waiting member lets return first where they will be: on the node that
+/// is held for them, or else on `node`. Between two pods, the primary's host would look free.
+pub(super) fn places_ahead(
+    pod: &PodInfo,
+    node: NodeIndex,
+    view: &View<'_>,
+    domains: &FailureDomains,
+) -> Option<Overlay> {
+    pod.template.wait.as_ref()?;
+    let Returning { names, mut overlay } =
+        returning_ahead(pod, &view.with_nominated(pod), domains)?;
+    overlay.added.iter_mut().for_each(|(_, place)| *place = node);
+    for (held, pods) in view.nominated(pod) {
+        let is_ahead = |other: &Arc<PodInfo>| {
+            other.key.namespace == pod.key.namespace && names.contains(&other.key.name)
+        };
+        overlay.added.extend(pods.into_iter().filter(is_ahead).map(|other| (other, held)));
+    }
+    Some(overlay)
+}
+
+/// The restarting siblings that have writes which a pending member with data lacks, if that member
+/// would take over without them. None if it would not: a quorum keeps all writes, or a member that
+/// is up to date still works.
+fn returning_ahead(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Option<Returning> {
+    let is_placed = |member: &Member| view.snapshot().node_of(&member.pod.uid).is_some();
+    let works = |it: &Member| is_placed(it) && !Health::of(view, &it.pod, it.node).is_down();
+    let group = groups_of(pod, view, domains).into_iter().find(|group| {
+        restart_of(pod, group) == Restart::Primary && !group.pods.voters().any(works)
+    })?;
+
+    let mut returning = view.returning_siblings(pod);
+    for other in group.pods.waiting.values() {
+        // Such a sibling is behind too. Two of them would wait for each other.
+        if other.template.wait.is_some() || !may_have_run(other, view) {
+            returning.remove(&other.key.name);
+        }
+    }
+
+    // The label outlasts a crash of the primary or the loss of its host, but not its pod.
+    let primaries = || group.pods.voters().filter(|it| it.membership.primary == Primary::Live);
+    let is_behind = primaries().any(|primary| returning.names.contains(&primary.pod.key.name))
+        || (pod.template.wait.is_some() && !primaries().any(is_placed));
+    is_behind.then_some(returning)
+}
+
+/// The groups in which the pod votes.
+fn groups_of<'a>(
+    pod: &PodInfo,
+    view: &View<'a>,
+    domains: &FailureDomains,
+) -> Vec<GroupStanding<'a>> {
+    let memberships = view.memberships(pod);
+    let keys = memberships.iter().filter(|membership| membership.voter).map(|it| &it.key);
+    keys.filter_map(|key| GroupStanding::in_state(view, domains, key, State::Placement)).collect()
 }
 
 /// When the next member stops counting as starting or returning.
@@ -74,6 +135,27 @@ pub(super) fn next_end_of_startup(pod: &PodInfo, view: &View<'_>) -> Option<Time
 /// Whether an earlier pod of this member may have run. Only a new claim shows that none has.
 pub(crate) fn may_have_run(pod: &PodInfo, view: &View<'_>) -> bool {
     has_data_from(pod, view).is_some_and(|time| time <= view.snapshot().time)
+}
+
+/// Until when a pod's first volumes count as new. None if it has none, or may have run before.
+pub(crate) fn new_until(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
+    has_data_from(pod, view).filter(|time| *time > Timestamp::MIN)
+}
+
+/// Whether a member cannot have been drained from a node: it has never run, or it was created
+/// after the node was cordoned. A member is as old as its claims, or else as its oldest sibling.
+pub(super) fn is_new_to(node: NodeIndex, pod: &PodInfo, view: &View<'_>) -> bool {
+    let cordoned = view.snapshot().times_of(view.nodes().name(node)).taints.get(CORDONED).copied();
+    let is_younger = |created: Option<Timestamp>| cordoned.is_some() && cordoned <= created;
+    match pod.has_claims() {
+        true => {
+            let mut claims = pod.named_claims().map(|name| claim(pod, name, view));
+            !may_have_run(pod, view) || claims.all(|it| is_younger(it.and_then(|it| it.created)))
+        }
+        false => view.memberships(pod).iter().all(|membership| {
+            view.group(&membership.key).pods().all(|other| is_younger(other.creation_time()))
+        }),
+    }
 }
 
 pub(super) fn database_has_data(pod: &PodInfo, view: &View<'_>) -> bool {

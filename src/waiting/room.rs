@@ -6,6 +6,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::Question;
+use super::need::is_new_to;
 use super::rule::{LONG_WAIT, SHORT_WAIT};
 use super::start::Start;
 use super::storage::{is_on_its_way, may_get_back};
@@ -112,6 +113,9 @@ impl Room {
                     room.add(Obstacle::UnknownTaint, node, Some(end));
                 }
                 (Some((obstacle, time)), _) => {
+                    // A new member can share a host for now, and `helm install` waits for it.
+                    let is_spare = safer.spare_hosts.contains(node) && is_new_to(node, pod, view);
+                    let time = time.filter(|_| !is_spare);
                     room.add(obstacle, node, time.map(|time| later(time, LONG_WAIT)));
                 }
                 (None, _) => open.insert(node),

@@ -82,10 +82,14 @@ pub(super) fn safer_places(
         protecting = growth.in_growing_zones(&nodes);
     }
 
+    let is_fatal_host = crowded.iter().any(|group| group.fills_host(node, group.units.tolerance));
+    let can_share = !is_fatal_host
+        && !crowded.iter().any(|group| group.membership.definition.rule_is_guess)
+        && !may_stay_on(node, pod, view);
+    let spare_hosts = cordoned.iter().filter(|it| can_share && !protecting.contains(*it)).collect();
     nodes.union_with(&cordoned);
     protecting.union_with(&cordoned);
 
-    let is_fatal_host = crowded.iter().any(|group| group.fills_host(node, group.units.tolerance));
     let lost_hosts = if is_fatal_host { lost_hosts(pod, view) } else { Vec::new() };
     let new_host = is_fatal_host && growth.may_add_host();
     let other_zone =
@@ -101,6 +105,7 @@ pub(super) fn safer_places(
         out_of_reach,
         is_precaution,
         protecting,
+        spare_hosts,
         patience: definition.patience,
         is_patience_stated: definition.patience_is_set,
         is_unsafe: crowded.iter().any(|group| group.exceeds(group.units.tolerance, node, &domains)),
@@ -157,6 +162,20 @@ fn cordoned_free_hosts(
             && !info.taints.iter().any(Taint::is_leaving)
     };
     usable.iter().filter(returns).filter(|node| !has_member(*node)).collect()
+}
+
+/// Whether its volumes may keep the pod on `node` for good: no other node would reach a new one, or
+/// one is a `hostPath`, which every node can use although only one has its data.
+fn may_stay_on(node: NodeIndex, pod: &PodInfo, view: &View<'_>) -> bool {
+    let volumes = &view.snapshot().volumes;
+    let mut alike = volumes.claims_of(pod).flatten().filter_map(|claim| {
+        volumes.volume(&claim.volume).or_else(|| volumes.example_of(&claim.class))
+    });
+    let is_alone = |key: Str| {
+        let column = view.topology(&key);
+        column.domain(node).is_none_or(|domain| column.nodes(domain).len() == 1)
+    };
+    alike.any(|volume| volume.is_host_path) || pinning_labels(pod, view).any(is_alone)
 }
 
 /// The nodes that share no domain with a member of these groups.
@@ -270,16 +289,21 @@ impl Others<'_> {
 /// Returns None if they would not restrict the pod.
 fn pinning_level(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Option<Str> {
     let depth = |key: &Str| domains.levels.iter().position(|level| level.key == *key);
-    new_claims(pod, view)
-        // Ephemeral volumes are ignored, because they are deleted with their pod.
-        .filter(|claim| pod.named_claims().any(|name| *name == claim.key.name))
-        .filter_map(|claim| reach_of(claim, view))
+    pinning_labels(pod, view)
         .map(|key| match depth(&key) {
             Some(_) => key,
             None if is_zone_label(&key) => ZONE.into(),
             None => HOST.into(),
         })
         .max_by_key(|key| depth(key).unwrap_or(usize::MAX))
+}
+
+/// The node labels to which the pod's new volumes would tie it. Ephemeral volumes are ignored,
+/// because they are deleted with their pod.
+fn pinning_labels<'a>(pod: &'a PodInfo, view: &'a View<'a>) -> impl Iterator<Item = Str> + 'a {
+    new_claims(pod, view)
+        .filter(|claim| pod.named_claims().any(|name| *name == claim.key.name))
+        .filter_map(|claim| reach_of(claim, view))
 }
 
 /// Returns the node label to which the claim's new volume would be tied, or None if all nodes could

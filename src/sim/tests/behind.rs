@@ -1,0 +1,214 @@
+//! A replica that waits for its host falls behind, so its primary returns first where it can.
+
+use serde_json::json;
+
+use super::holds::SECOND;
+use super::site::{MINUTE, Site, host, member, ready};
+use crate::api::{DEFAULT_SCHEDULER, Kind, ObjectChange, Pod};
+use crate::model::{CORDONED, PodKey};
+use crate::scheduler::Event;
+use crate::testing::PodBuilder;
+
+/// Builds a pod from its ordinal and its role, which is empty until the pod runs.
+type Instance = fn(u32, &str) -> PodBuilder;
+
+pub fn patroni(ordinal: u32, role: &str) -> PodBuilder {
+    let labels = [("application", "spilo"), ("cluster-name", "db"), ("spilo-role", role)];
+    labelled(ordinal, &labels[..if role.is_empty() { 2 } else { 3 }])
+}
+
+fn cloudnative_pg(ordinal: u32, role: &str) -> PodBuilder {
+    let name = format!("db-{ordinal}");
+    let labels = [
+        ("cnpg.io/cluster", "db"),
+        ("cnpg.io/podRole", "instance"),
+        ("cnpg.io/instanceName", &name),
+        ("cnpg.io/instanceRole", role),
+    ];
+    labelled(ordinal, &labels).owner("Cluster", "db")
+}
+
+fn mongodb(ordinal: u32, _: &str) -> PodBuilder {
+    labelled(ordinal, &[("app", "db")]).with(|pod| {
+        let container = json!({"name": "db", "image": "mongo:8", "args": ["--replSet=db"]});
+        pod.spec.containers.insert(0, serde_json::from_value(container).unwrap());
+    })
+}
+
+fn labelled(ordinal: u32, labels: &[(&str, &str)]) -> PodBuilder {
+    member(ordinal).claim(&format!("data-{ordinal}")).labels(labels)
+}
+
+impl Site {
+    /// The hosts are `a1`, `a2` and so on. Without a `policy`, there is no StatefulSet.
+    pub fn with_hosts(hosts: u32, size: u32, template: PodBuilder, policy: &str) -> Self {
+        let mut site = Self::new(None);
+        site.remove_node("b1");
+        (1..=hosts).for_each(|number| site.add_node(host(&format!("a{number}"), "8")));
+        let spec = json!({
+            "replicas": size, "template": template.build(), "podManagementPolicy": policy,
+        });
+        let metadata = json!({"name": "db", "namespace": "default", "uid": "db"});
+        site.see_json(Some(Kind::StatefulSet), json!({"metadata": metadata, "spec": spec}));
+        if policy.is_empty() {
+            let key = PodKey::new("default", "db");
+            let gone = ObjectChange::deletion(Some(Kind::StatefulSet), key, "db".into());
+            site.see(Event::Object(gone));
+        }
+        site
+    }
+
+    /// Marks a pod as being deleted. It stays until [`Self::force`] removes it.
+    fn stop_slowly(&mut self, pod: PodBuilder) {
+        self.set(ready(pod, true).terminating());
+        self.pass(SECOND);
+    }
+
+    fn force(&mut self, name: &str) {
+        let gone = self.api.delete(&PodKey::new("default", name)).unwrap();
+        self.see(gone);
+        self.pass(SECOND);
+    }
+
+    fn recreate(&mut self, pod: PodBuilder) {
+        let created = self.ago(0);
+        let uid = format!("created at {}", self.now.0);
+        self.set(pod.uid(&uid).with(|pod| pod.metadata.creation_timestamp = created));
+        self.pass(SECOND);
+    }
+
+    /// Changes the pod that has this name now.
+    fn change(&mut self, name: &str, change: impl FnOnce(&mut Pod)) {
+        let mut pod = self.api.pod(&PodKey::new("default", name)).unwrap().clone();
+        change(&mut pod);
+        let event = self.api.update(pod);
+        self.see(event);
+        self.pass(SECOND);
+    }
+}
+
+/// Each member has a host, and all hosts reach the volumes. Then the hosts of the `drained` members
+/// are drained, and these members wait for them.
+fn waiting(instance: Instance, policy: &str, roles: &[&str], drained: &[u32]) -> Site {
+    let size = u32::try_from(roles.len()).unwrap();
+    let mut site = Site::with_hosts(size, size, instance(0, ""), policy);
+    for (ordinal, role) in (0..).zip(roles) {
+        site.add_volume(ordinal, &[]);
+        site.set(ready(instance(ordinal, role).on(&format!("a{}", ordinal + 1)), true));
+    }
+    for ordinal in drained {
+        site.close(&format!("a{}", ordinal + 1), CORDONED, 0);
+        site.force(&format!("db-{ordinal}"));
+        site.recreate(instance(*ordinal, ""));
+    }
+    site.pass(MINUTE);
+    assert!(drained.iter().all(|ordinal| site.node_of(&format!("db-{ordinal}")).is_empty()));
+    site
+}
+
+fn crash(pod: &mut Pod) {
+    let status = json!({
+        "phase": "Running",
+        "conditions": [{"type": "Ready", "status": "False"}],
+        "containerStatuses": [{"name": "db", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}],
+    });
+    pod.status = serde_json::from_value(status).unwrap();
+}
+
+#[test]
+fn a_primary_that_restarts_returns_before_a_replica_that_has_waited() {
+    for (policy, role) in [("Parallel", "master"), ("OrderedReady", "master"), ("Parallel", "")] {
+        for stops_slowly in [true, false] {
+            let mut site = waiting(patroni, policy, &[role, ""], &[1]);
+            if stops_slowly {
+                site.stop_slowly(patroni(0, role).on("a1"));
+                site.change_leader();
+                site.pass(5 * MINUTE);
+            }
+            site.force("db-0");
+            site.recreate(patroni(0, ""));
+            site.pass(MINUTE);
+            let nodes = ["db-0", "db-1"].map(|name| site.node_of(name));
+            assert_eq!(nodes, ["a1", ""], "{policy} {role} {stops_slowly}");
+        }
+    }
+}
+
+#[test]
+fn a_primary_without_a_hold_returns_first_too() {
+    let mut site = waiting(patroni, "Parallel", &["master", "replica"], &[1]);
+    site.stop_slowly(patroni(0, "master").on("a1").scheduler_name(DEFAULT_SCHEDULER));
+    let gone = site.api.delete(&PodKey::new("default", "db-0")).unwrap();
+    site.see(gone);
+    site.recreate(patroni(0, "").gate("example.com/wait"));
+    site.pass(MINUTE);
+    assert_eq!(site.node_of("db-1"), "");
+}
+
+#[test]
+fn a_replica_that_is_created_again_does_not_overtake_a_labelled_primary() {
+    let mut site = waiting(patroni, "Parallel", &["master", "replica"], &[1]);
+    site.stop_slowly(patroni(0, "master").on("a1"));
+    site.force("db-1");
+    site.recreate(patroni(1, ""));
+    assert_eq!(site.node_of("db-1"), "");
+}
+
+#[test]
+fn nobody_waits_for_a_primary_that_cannot_return_first() {
+    let check = |case: &str, instance: Instance, policy: &str, is_forced: bool| {
+        let mut site = waiting(instance, policy, &["replica", "primary"], &[0]);
+        match is_forced {
+            true => site.force("db-1"),
+            false => site.stop_slowly(instance(1, "primary").on("a2")),
+        }
+        assert_eq!(site.node_of("db-0"), "a2", "{case}, forced: {is_forced}");
+    };
+    for is_forced in [false, true] {
+        check("ordered", patroni, "OrderedReady", is_forced);
+        check("operator", cloudnative_pg, "", is_forced);
+    }
+}
+
+#[test]
+fn nobody_waits_for_a_primary_behind_a_member_that_crashes() {
+    let mut site = waiting(patroni, "OrderedReady", &["replica", "master", "replica"], &[2]);
+    site.change("db-0", crash);
+    assert_eq!(site.node_of("db-2"), "");
+    site.stop_slowly(patroni(1, "master").on("a2"));
+    assert_ne!(site.node_of("db-2"), "");
+}
+
+#[test]
+fn the_wait_ends_at_once_if_the_primary_crashes_or_loses_its_host() {
+    let check = |case: &str, trouble: fn(&mut Site)| {
+        for role in ["master", ""] {
+            let mut site = waiting(patroni, "Parallel", &[role, "", ""], &[1, 2]);
+            site.add_node(host("a4", "0"));
+            trouble(&mut site);
+            site.pass(2 * SECOND);
+            let nodes = ["db-1", "db-2"].map(|name| site.node_of(name));
+            assert_ne!(nodes, ["", ""], "{case} {role}");
+        }
+    };
+    check("crash", |site| site.change("db-0", crash));
+    check("crash after a restart", |site| {
+        site.force("db-0");
+        site.recreate(patroni(0, ""));
+        site.change("db-0", |pod| pod.status = ready(patroni(0, ""), false).build().status);
+        assert_eq!(["db-1", "db-2"].map(|name| site.node_of(name)), ["", ""]);
+        site.change("db-0", crash);
+    });
+    check("host lost while it stops", |site| {
+        site.delete("db-0");
+        site.close("a1", "node.kubernetes.io/unreachable", 0);
+        site.add_node(host("a4", "8"));
+    });
+}
+
+#[test]
+fn a_replica_is_needed_at_once_for_the_quorum_of_a_member_that_is_up_to_date() {
+    let mut site = waiting(mongodb, "Parallel", &["", "", ""], &[2]);
+    site.stop_slowly(mongodb(0, "").on("a1"));
+    assert_ne!(site.node_of("db-2"), "");
+}
