@@ -117,21 +117,7 @@ impl Framework {
 
     /// Whether the pod fits on this node.
     pub fn fits(&self, pod: &PodInfo, view: &View<'_>, node: NodeIndex) -> bool {
-        self.fits_apart_from(&[], pod, view, node)
-    }
-
-    /// Whether the pod would fit on this node without these plugins.
-    pub(crate) fn fits_apart_from(
-        &self,
-        plugins: &[&str],
-        pod: &PodInfo,
-        view: &View<'_>,
-        node: NodeIndex,
-    ) -> bool {
-        let Some((mut prepared, mut alone)) = self.prepare_for(pod, view, node) else {
-            return false;
-        };
-        prepared.filters.retain(|(position, _)| !plugins.contains(&&*self.filters[*position].0));
+        let Some((prepared, mut alone)) = self.prepare_for(pod, view, node) else { return false };
         let run = self.run_filters(pod, view, &prepared, &mut alone, &mut self.no_refusals());
         run.is_ok() && !alone.is_empty()
     }

@@ -21,9 +21,7 @@ pub(crate) use self::databases::{
 };
 #[cfg(test)]
 use self::tests::{fixture, preempted};
-pub(crate) use self::upstream::{
-    BETWEEN_PODS, REASON_NO_SPACE, counted_nodes, gives_up_selected_node,
-};
+pub(crate) use self::upstream::{REASON_NO_SPACE, counted_nodes, gives_up_selected_node};
 use crate::framework::Registry;
 
 /// All plugins. Those of kube-scheduler run first.

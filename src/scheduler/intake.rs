@@ -58,7 +58,7 @@ impl Scheduler {
     }
 
     /// Retries the pending pods that may fit after this change of the snapshot.
-    fn wake_after(&mut self, applied: &Applied, now: Instant) {
+    pub(super) fn wake_after(&mut self, applied: &Applied, now: Instant) {
         let event = match applied {
             // After a policy change, `find_groups` retries the pods in the next `advance`.
             Applied::Nothing | Applied::Policy => return,

@@ -2,6 +2,7 @@
 
 use super::Scheduler;
 use super::binder::{Load, OpenBinding, Requeue, Update};
+use super::effect::Outcome;
 use super::event::{Change, Reply};
 use super::pending::Phase;
 use crate::api;
@@ -25,6 +26,9 @@ impl Scheduler {
             }
             return;
         };
+        if let (Some(write), Outcome::Applied(Some(version))) = (&call.write, &reply.outcome) {
+            self.apply_write(write, version, now);
+        }
         let uid = &call.pod;
         let has_pod = reply.pod.is_some();
         if let Some(pod) = reply.pod.take() {

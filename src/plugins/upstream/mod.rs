@@ -27,9 +27,6 @@ pub(crate) use self::pod_topology_spread::counted_nodes;
 pub(crate) use self::volume_binding::{REASON_NO_SPACE, gives_up_selected_node};
 use crate::framework::Registration;
 
-/// The filters whose answer for a node changes when pods come or go on other nodes.
-pub(crate) const BETWEEN_PODS: [&str; 2] = [pod_topology_spread::NAME, inter_pod_affinity::NAME];
-
 /// The plugins of kube-scheduler, in the order in which they run unless a profile says otherwise.
 /// The first filter that refuses a node provides the reported reason.
 pub(super) const PLUGINS: [Registration; 19] = [

@@ -37,7 +37,7 @@ pub struct OpenCall {
     /// The uid of the pod that the call is about.
     pub pod: Str,
     /// The change that the call makes to a claim or a volume.
-    pub(super) write: Option<Write>,
+    pub(in crate::scheduler) write: Option<Write>,
     /// The namespace and the controller against whose limits the call counts.
     pub(super) origins: Vec<Origin>,
     pub(super) sent: Instant,

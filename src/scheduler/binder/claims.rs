@@ -29,9 +29,9 @@ const CONFLICT_PAUSE: Duration = Duration::from_millis(250);
 pub(super) struct LostWrites(Vec<Write>);
 
 impl LostWrites {
-    /// How many of these writes may still be carried out.
-    pub(super) fn in_doubt(&self, volumes: &Volumes) -> usize {
-        self.0.iter().filter(|write| may_land(write, volumes)).count()
+    /// Those of these writes that may still be carried out.
+    pub(super) fn in_doubt<'a>(&'a self, volumes: &'a Volumes) -> impl Iterator<Item = &'a Write> {
+        self.0.iter().filter(|write| may_land(write, volumes))
     }
 
     /// Remembers a write whose outcome is unknown, and forgets those that can no longer succeed.

@@ -30,10 +30,11 @@ pub use self::load::Load;
 use super::effect::Outcome;
 use super::event::Reply;
 use crate::cache::Cache;
+use crate::framework::Write;
 use crate::metrics;
 use crate::model::{Instant, PodKey, Str};
 use crate::planted::{Bug, planted};
-use crate::snapshot::{PodInfo, Volumes};
+use crate::snapshot::{PodInfo, View, Volumes};
 
 /// The bindings in progress, and their open calls to the API server.
 pub struct Binder {
@@ -230,10 +231,18 @@ impl Binder {
         self.give_up(uid, requeue, cache, now)
     }
 
-    /// Whether any binding to `node` has not started, or has a POST that could still bind the pod.
-    pub fn is_settling_on(&self, node: &str) -> bool {
-        self.bindings.awake().any(|binding| *binding.node == *node && binding.state.may_land())
-            || self.unstarted_on(node).next().is_some()
+    /// Whether a write that orders a volume for the pod has no answer, and may yet take effect.
+    pub(in crate::scheduler) fn may_have_ordered(&self, pod: &PodInfo, view: &View<'_>) -> bool {
+        let volumes = &view.snapshot().volumes;
+        self.writes_in_doubt(volumes).any(|write| {
+            let (Write::SelectNode { claim, .. } | Write::BindVolume { claim, .. }) = write;
+            volumes.claims_of(pod).flatten().any(|own| own.key == *claim)
+        })
+    }
+
+    fn writes_in_doubt<'a>(&'a self, volumes: &'a Volumes) -> impl Iterator<Item = &'a Write> {
+        let open = self.calls.open().filter_map(|call| call.write.as_ref());
+        open.chain(self.lost_writes.in_doubt(volumes))
     }
 
     /// Ends the binding of a pod that was deleted.
@@ -270,8 +279,7 @@ impl Binder {
     /// How many bindings, and writes to claims or volumes, are unconfirmed but may yet take effect.
     pub fn in_doubt(&self, volumes: &Volumes) -> usize {
         let bindings = self.bindings.awake().filter(|binding| binding.state.may_land());
-        let writes = self.calls.open().filter(|call| call.write.is_some());
-        bindings.count() + writes.count() + self.lost_writes.in_doubt(volumes)
+        bindings.count() + self.writes_in_doubt(volumes).count()
     }
 
     /// Whether a new API call is allowed now: a slot is free, and no pause after a 429 is running.

@@ -32,9 +32,10 @@ pub(super) struct Hold {
     pub since: Instant,
     /// When the hold got its present purpose.
     pub changed: Instant,
-    /// Whether the member waits for a new volume on this node. `ordered_until` is when it last did.
-    pub is_ordered: bool,
+    /// When a new volume was last seen to be ordered for the member on this node.
     pub ordered_until: Option<Instant>,
+    /// Until when the member's new volume needs this room, whatever the purpose of the hold is.
+    pub volume_until: Option<Instant>,
     /// Since when the watch has reported the normal or high-priority hold pod as nominated here.
     pub kept_since: Option<Instant>,
     /// The last decision whether the hold outranks its member. None if that is not allowed now.
@@ -76,8 +77,8 @@ impl Hold {
             model,
             since: now,
             changed: now,
-            is_ordered: false,
             ordered_until: None,
+            volume_until: None,
             kept_since: None,
             raise: None,
             vacant_since: None,
@@ -217,28 +218,31 @@ impl Hold {
     }
 
     /// Whether the held node has room for both the member and `others`: now, and after the pods
-    /// that preempt there have replaced their victims.
+    /// that preempt there have replaced their victims. At a new volume, only the pods count that
+    /// are sure to stay, because the room of the others can be free at any moment.
     fn fits_beside(&self, others: &[Arc<PodInfo>], cache: &Cache) -> bool {
         let view = cache.snapshot.view();
-        let Some(node) = view.nodes().find(&self.room.node) else { return false };
+        let is_at_volume = self.volume_until.is_some();
+        let node = cache.snapshot.node(&self.room.node).and(view.nodes().find(&self.room.node));
+        let Some(node) = node else { return is_at_volume };
         let own = self.model.template.priority;
-        let comes_first = |pod: &PodInfo| {
+        let comes_first = |pod: &&Arc<PodInfo>| {
             let priority = pod.template.priority;
             let is_stand_in = cache.pod(&pod.uid).is_none();
             !is_stand_in && (priority > own || (priority == own && self.is_displaced))
         };
-        let nominated = cache.snapshot.nominated_for(&self.room.node);
-        let preemptors: Vec<_> = nominated.filter(|pod| comes_first(pod)).collect();
+        let goes = |it: &&Arc<PodInfo>| it.terminating || (is_at_volume && it.node_name.is_empty());
 
         demands(self.model.template.usage.requested.iter(), &view).iter().all(|demand| {
-            let mut growth =
-                preemptors.iter().map(|pod| demand.of(pod)).fold(0, i64::saturating_add);
-            if growth > 0 {
-                let victims = view.pods_on(node).filter(|pod| pod.terminating);
-                growth = victims.map(|pod| demand.of(pod)).fold(growth, i64::saturating_sub);
-            }
-            let taken = others.iter().map(|pod| demand.of(pod)).chain([growth.max(0)]);
-            taken.fold(demand.request, i64::saturating_add) <= demand.left(node)
+            let add = |sum: i64, pod: &Arc<PodInfo>| sum.saturating_add(demand.of(pod));
+            let freed = || view.pods_on(node).filter(goes).fold(0, add);
+            let preemptors = cache.snapshot.nominated_for(&self.room.node).filter(comes_first);
+            let growth = match preemptors.fold(0, add) {
+                _ if is_at_volume => -freed(),
+                0 => 0,
+                coming => coming.saturating_sub(freed()).max(0),
+            };
+            others.iter().fold(demand.request.saturating_add(growth), add) <= demand.left(node)
         })
     }
 
@@ -287,16 +291,19 @@ pub(super) fn follow<'a>(
 ///
 /// A restarting or waiting member gets room only if it still fits, or two holds would block each
 /// other from the last free place. Members with a pending pod go first. A member that has already
-/// lost its room goes last, so that it does not take the room of another member.
+/// lost its room goes later, so that it does not take the room of another member. So does one with
+/// a new volume, which has no data yet.
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
-    holds.sort_by_cached_key(|hold| (hold.is_displaced, hold.heir(cache).is_none()));
+    holds.sort_by_cached_key(|hold| {
+        (hold.volume_until.is_some(), hold.is_displaced, hold.heir(cache).is_none())
+    });
 
-    let mut restarting: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();
+    let mut counted: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();
     for hold in holds {
         let mut is_counted = !hold.is_covered(cache);
-        if is_counted && hold.room.properties().must_fit {
-            let others = restarting.entry(hold.room.node.clone()).or_default();
+        if is_counted && (hold.volume_until.is_some() || hold.room.properties().must_fit) {
+            let others = counted.entry(hold.room.node.clone()).or_default();
             is_counted = hold.fits_beside(others, cache);
             others.extend(is_counted.then(|| hold.model.clone()));
             hold.is_displaced = !is_counted && (hold.is_displaced || !hold.fits_beside(&[], cache));

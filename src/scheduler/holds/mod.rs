@@ -15,6 +15,7 @@ mod raising;
 mod securing;
 mod starting;
 mod successors;
+mod volumes;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -82,6 +83,8 @@ pub(super) struct Holds {
     last_served: Option<Instant>,
     /// The earliest time at which the holds are checked against the cluster again.
     next_check: Instant,
+    /// The earliest time at which all pending pods are searched for new volumes again.
+    next_search: Instant,
     /// Until this time, no further hold gets the high priority: the API server refused such a pod.
     raises_from: Instant,
     pub readiness: Readiness,
@@ -125,12 +128,9 @@ impl Holds {
 
     /// The time between two checks of all holds. It grows with the number of holds.
     fn pause(&self) -> Duration {
-        let beyond = |count: usize, first: usize| {
-            u32::try_from(count.saturating_sub(first)).unwrap_or(u32::MAX)
-        };
         let for_bindings = self.table.values().filter(|hold| hold.room.properties().is_for_binding);
-        let in_burst = PAUSE_FOR_HOLD * beyond(for_bindings.count(), WITHOUT_PAUSE_MAX);
-        in_burst.min(PAUSE_MAX).max(PAUSE_IN_CROWD * beyond(self.table.len(), CROWD_FROM))
+        let in_burst = pause_for(for_bindings.count(), WITHOUT_PAUSE_MAX, PAUSE_FOR_HOLD);
+        in_burst.min(PAUSE_MAX).max(pause_for(self.table.len(), CROWD_FROM, PAUSE_IN_CROWD))
     }
 
     fn get(&self, member: &PodKey, node: &Str) -> Option<&Hold> {
@@ -201,8 +201,9 @@ impl Scheduler {
                 hold.since = old.since;
                 hold.pod_name = old.pod_name;
                 hold.kept_since = old.kept_since;
-                hold.ordered_until = old.ordered_until;
             }
+            hold.ordered_until = old.ordered_until;
+            hold.volume_until = old.volume_until;
         }
         self.holds.table.insert(key, hold);
     }
@@ -221,26 +222,32 @@ impl Scheduler {
         let may_write = self.binder.calls.may_write(now);
         if may_write {
             self.holds.adopt(&mut self.keeper, &self.cache, now);
+            if self.holds.next_search <= now {
+                self.hold_for_volumes(now);
+                let pause = pause_for(self.pending.records.len(), CROWD_FROM, PAUSE_IN_CROWD);
+                self.holds.next_search = now.plus(pause);
+            }
         }
 
         hold::follow(self.holds.table.values_mut(), &self.cache, &self.holds.readiness, now);
+        let mut table = std::mem::take(&mut self.holds.table);
+        for hold in table.values_mut() {
+            hold.volume_until = self.follow_volume(hold, now);
+            hold.may_lose_heir = hold.room.properties().awaits_controller
+                && hold.heir(&self.cache).is_none()
+                && self.next_scheduler(&hold.model) != NextScheduler::Quorate;
+        }
+        self.holds.table = table;
         self.count_holds();
-        self.note_ordered_volumes(now);
-        let ends = self.holds.table.values().map(|hold| self.end_of(hold).filter(|end| *end > now));
-        let ends: Vec<Option<Instant>> = ends.collect();
-        self.holds.next_end = ends.iter().flatten().min().copied();
-
-        let ended = self.holds.table.keys().zip(ends).filter(|(_, end)| end.is_none());
-        let ended: Vec<HoldKey> = ended.map(|(key, _)| key.clone()).collect();
+        let ends = self.holds.table.iter().map(|(key, hold)| (self.end_of(hold), key));
+        let (kept, ended): (Vec<_>, Vec<_>) = ends.partition(|(end, _)| *end > Some(now));
+        self.holds.next_end = kept.into_iter().filter_map(|(end, _)| end).min();
+        let ended: Vec<HoldKey> = ended.into_iter().map(|(_, key)| key.clone()).collect();
         self.holds.served = ended.iter().filter_map(|key| self.end_hold(key, now)).collect();
         self.holds.served.retain(|hold| hold.has_served(&self.cache));
-        if !self.holds.served.is_empty() {
-            self.holds.last_served = Some(now);
-        }
-
+        self.holds.last_served = self.holds.served.first().map(|_| now).or(self.holds.last_served);
         self.holds.next_check = now.plus(self.holds.pause());
 
-        self.note_unknown_heirs();
         self.call_members_of_open_nodes();
         if may_write {
             self.hold_for_moves(now);
@@ -250,18 +257,6 @@ impl Scheduler {
             if matches!(hold.state, HoldState::Set { .. }) {
                 self.waste.resume(&hold.model).iter().for_each(|uid| self.queue.retry(uid));
             }
-        }
-    }
-
-    fn note_unknown_heirs(&mut self) {
-        let is_unknown = |hold: &Hold| {
-            hold.room.properties().awaits_controller
-                && hold.heir(&self.cache).is_none()
-                && self.next_scheduler(&hold.model) != NextScheduler::Quorate
-        };
-        let unknown: Vec<bool> = self.holds.table.values().map(is_unknown).collect();
-        for (hold, is_unknown) in self.holds.table.values_mut().zip(unknown) {
-            hold.may_lose_heir = is_unknown;
         }
     }
 
@@ -279,6 +274,14 @@ impl Scheduler {
         due.into_iter().chain(self.holds.next_end).min()
     }
 
+    /// Ends the purpose of a hold. If a new volume needs the room, the hold stays for that.
+    fn give_up_hold(&mut self, key: &HoldKey, now: Instant) {
+        match self.holds.table.get_mut(key).filter(|hold| hold.volume_until.is_some()) {
+            Some(hold) => (hold.room.purpose, hold.changed) = (Purpose::Volume, now),
+            None => _ = self.end_hold(key, now),
+        }
+    }
+
     fn end_hold(&mut self, key: &HoldKey, now: Instant) -> Option<Hold> {
         let mut hold = self.holds.table.remove(key)?;
         if let Some(pod) = hold.uncount(&mut self.cache.snapshot) {
@@ -286,6 +289,11 @@ impl Scheduler {
         }
         Some(hold)
     }
+}
+
+/// The pause that `count` things need, of which the `first` need none.
+fn pause_for(count: usize, first: usize, each: Duration) -> Duration {
+    each * u32::try_from(count.saturating_sub(first)).unwrap_or(u32::MAX)
 }
 
 fn key_of(room: &HeldRoom) -> HoldKey {

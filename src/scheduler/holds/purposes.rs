@@ -5,19 +5,19 @@ use std::time::Duration;
 
 use super::hold::{Hold, covers};
 use super::successors::{NextScheduler, may_be_of_set, replaced_within};
+use super::volumes::has_volume_on;
 use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose};
 use crate::cache::PodState;
-use crate::framework::{EXTENDERS, Framework};
-use crate::model::{Instant, PodKey, Str, Taint, later};
+use crate::framework::Framework;
+use crate::model::{Instant, PodKey, Str, later};
 use crate::planted::{Bug, planted};
-use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::growth::{Growth, zone_of};
-use crate::plugins::usable::{new_claims, selected_node};
-use crate::plugins::{BETWEEN_PODS, has_volume, reaching_claims_of};
+use crate::plugins::usable::new_claims;
+use crate::plugins::{has_volume, reaching_claims_of};
 use crate::safety::is_recreated;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeIndex, PodInfo};
-use crate::waiting::{LONG_WAIT, Wait, closed_nodes, may_have_run};
+use crate::waiting::{LONG_WAIT, Wait, closed_nodes};
 
 /// How long a member's place is held after its old pod is gone: as long as the member would wait.
 const RESTART_MAX: Duration = LONG_WAIT;
@@ -74,7 +74,7 @@ impl Scheduler {
             self.count_holds();
         }
         if let Some(node) = held {
-            self.end_hold(&(pod.key.clone(), node), now);
+            self.give_up_hold(&(pod.key.clone(), node), now);
         }
     }
 
@@ -107,31 +107,10 @@ impl Scheduler {
         }
     }
 
-    /// Notes the holds whose members wait for a new volume on their nodes.
-    pub(super) fn note_ordered_volumes(&mut self, now: Instant) {
-        let view = self.cache.snapshot.view();
-        for hold in self.holds.table.values_mut() {
-            let node = &hold.room.node;
-            let waits = |pod: &&Arc<PodInfo>| match view.snapshot().node_of(&pod.uid) {
-                Some(chosen) => {
-                    view.nodes().name(chosen) == node && self.binder.orders_volume(&pod.uid)
-                }
-                None => !pod.terminating && selected_node(pod, &view) == Some(node),
-            };
-            hold.is_ordered = hold.heir(&self.cache).filter(waits).is_some();
-            if hold.is_ordered {
-                hold.ordered_until = Some(now);
-            }
-        }
-    }
-
     /// The latest time at which to end a hold. None means now: the hold is no longer needed.
     pub(super) fn end_of(&self, hold: &Hold) -> Option<Instant> {
         let HeldRoom { member, node, purpose, .. } = &hold.room;
         let snapshot = &self.cache.snapshot;
-        let Some(index) = snapshot.node(node).and_then(|_| snapshot.nodes().find(node)) else {
-            return self.end_without_node(hold);
-        };
         let heir = hold.heir(&self.cache);
         // End the hold if the new pod is bound, or uses another scheduler: the hold would block it.
         let is_over = heir.is_some_and(|pod| {
@@ -139,60 +118,51 @@ impl Scheduler {
                 || !self.frameworks.contains_key(&pod.template.scheduler_name)
         });
         let chosen = heir.and_then(|pod| snapshot.node_of(&pod.uid));
+        let is_chosen = chosen.is_some_and(|chosen| snapshot.nodes().name(chosen) == node);
         // While Quorate binds this pod, the hold stays, whichever scheduler the next pod names.
         let is_being_bound =
-            chosen == Some(index) && (hold.is_ordered || hold.room.properties().is_for_binding);
+            is_chosen && (hold.volume_until.is_some() || hold.room.properties().is_for_binding);
         if is_over || (!is_being_bound && self.is_lost_to_quorate(hold.latest_pod(&self.cache))) {
             return None;
         }
+        if hold.volume_until.is_some() {
+            return hold.volume_until;
+        }
 
-        // Measure the lifetime from when the pod last awaited a volume: filling one can take hours.
         let latest = hold.ordered_until.unwrap_or(hold.since).plus(LIFETIME_MAX);
+        let index = snapshot.node(node).and(snapshot.nodes().find(node))?;
         // A pending pod that is being deleted counts as gone.
-        let heir = heir.filter(|pod| {
-            self.queue.get(&pod.uid).is_some() || !hold.room.properties().is_for_pending
-        });
-        match purpose {
-            _ if hold.is_ordered => Some(latest),
-            Purpose::Preemption => {
-                let uid = &heir?.uid;
-                let is_expected = snapshot.is_nominated(uid, node) || chosen == Some(index);
-                let end = is_expected.then_some(latest).or_else(|| self.waste.end_of_probe(uid));
-                // A new leader reads only a hold's first purpose, so this one might guard a volume.
-                end.or_else(|| self.end_while_refused(hold, heir?))
-            }
+        let queued = heir.and_then(|pod| self.queue.get(&pod.uid));
+        let is_needed = match (purpose, queued.map(|queued| &queued.pod)) {
+            (Purpose::Restart, _) => return self.end_of_restart(hold, index, latest),
+            (Purpose::Move, _) => self.is_place_of_move(member, node),
             // The pod is gone. Await a replacement if its volume exists or is being provisioned.
-            Purpose::Volume if heir.is_none() => {
+            (Purpose::Volume, None) => {
                 let is_wanted = snapshot.groups().is_wanted_by_set(member) == Some(true);
                 let since = hold.unclaimed_since.or(hold.ordered_until).unwrap_or(hold.changed);
-                let end = since.plus(replaced_within(&hold.model));
-                (is_wanted && self.has_volume_on(&hold.model, node)).then_some(end)
+                let has_volume = has_volume_on(&hold.model, node, &snapshot.view());
+                return (is_wanted && has_volume).then(|| since.plus(replaced_within(&hold.model)));
             }
-            Purpose::Volume | Purpose::Binding | Purpose::Start => {
-                let is_needed = match chosen {
-                    Some(chosen) => chosen == index,
-                    None if purpose.properties().awaits_node => {
-                        self.awaits_start(hold, heir?, index)
-                    }
-                    None => self.will_try_again(heir?, node),
-                };
-                is_needed.then_some(latest).or_else(|| self.end_while_refused(hold, heir?))
+            (Purpose::Overlap, _) | (_, None) => false,
+            (Purpose::Preemption, Some(pod)) => {
+                let is_expected = is_chosen || snapshot.is_nominated(&pod.uid, node);
+                return is_expected.then_some(latest).or_else(|| self.waste.end_of_probe(&pod.uid));
             }
-            Purpose::Restart => self.end_of_restart(hold, index, latest),
-            Purpose::Wait => {
-                let heir = heir?;
-                // Assume that a pod waits until it is found unschedulable: the leader might be new.
-                let waits = self.pending.wait_of(&heir.uid).is_some()
-                    || !self.pending.is_refused(&heir.uid);
-                let is_needed = match chosen {
-                    Some(chosen) => chosen == index,
-                    None => waits && self.cache.nominated_node(heir).is_empty(),
-                };
-                is_needed.then_some(latest)
+            _ if chosen.is_some() => is_chosen,
+            (Purpose::Start, Some(pod)) => !queued?.is_gated() && self.awaits_start(pod, index),
+            // A new leader has yet to try the pod, or a pod with all its volumes is tried again.
+            (Purpose::Volume | Purpose::Binding, Some(pod)) => {
+                let view = snapshot.view();
+                let has_volumes = pod.has_claims() && new_claims(pod, &view).next().is_none();
+                !self.pending.is_refused(&pod.uid) && (queued?.attempts == 0 || has_volumes)
             }
-            Purpose::Move => self.is_place_of_move(member, node).then_some(latest),
-            Purpose::Overlap => None,
-        }
+            // Assume that a pod waits until it is found unschedulable: the leader might be new.
+            (Purpose::Wait, Some(pod)) => {
+                (self.pending.wait_of(&pod.uid).is_some() || !self.pending.is_refused(&pod.uid))
+                    && self.cache.nominated_node(pod).is_empty()
+            }
+        };
+        is_needed.then_some(latest)
     }
 
     fn end_of_restart(&self, hold: &Hold, node: NodeIndex, latest: Instant) -> Option<Instant> {
@@ -206,72 +176,6 @@ impl Scheduler {
         };
         let ends = [Some(latest), hold.vacant_since.map(|since| since.plus(limit)), unused];
         ends.into_iter().flatten().min()
-    }
-
-    /// When to end a hold after its Node is deleted. None means now. Only a hold for a pending
-    /// pod's new volume is kept for a while, because the kubelet can register the Node again.
-    fn end_without_node(&self, hold: &Hold) -> Option<Instant> {
-        let pod = hold.heir(&self.cache).filter(|pod| self.pending.phase(&pod.uid).is_some())?;
-        let is_tied = match self.binder.get(&pod.uid) {
-            Some(binding) => binding.node == hold.room.node,
-            None => self.has_volume_on(pod, &hold.room.node) && !self.is_lost_to_quorate(pod),
-        };
-        (is_tied && hold.room.properties().guards_new_volume).then(|| hold.changed.plus(LONG_WAIT))
-    }
-
-    /// Whether Quorate expects to try binding `pod` to `node` again: a new leader has not tried the
-    /// pod yet, or a binding failed after one of its volumes was created or requested. An
-    /// unschedulable pod qualifies only while another binding to `node` could fail and free room.
-    fn will_try_again(&self, pod: &PodInfo, node: &Str) -> bool {
-        let queued = self.queue.get(&pod.uid).filter(|queued| !queued.is_gated());
-        queued.is_some_and(|queued| {
-            let may_fit = || !self.pending.is_refused(&pod.uid) || self.binder.is_settling_on(node);
-            // Include volumes that all nodes can reach: this node might be the only one with room.
-            let has_volumes = || {
-                pod.has_claims() && new_claims(pod, &self.cache.snapshot.view()).next().is_none()
-            };
-            queued.attempts == 0 || (may_fit() && (has_volumes() || self.has_volume_on(pod, node)))
-        })
-    }
-
-    /// When to end a hold whose member is temporarily kept off the node of its first volume. None
-    /// means now: that is not the case. The hold is kept because, once the obstacle is gone,
-    /// kube-scheduler would fill the node before a new hold took effect.
-    fn end_while_refused(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
-        let snapshot = &self.cache.snapshot;
-        let node = snapshot.node(&hold.room.node)?;
-        // Keep the hold while a pod preempts on the node: it and its victims make it look full.
-        let preempts = |other: &Arc<PodInfo>| self.pending.phase(&other.uid).is_some();
-        let waits = !hold.room.properties().awaits_node
-            && !node.taints.iter().any(Taint::is_leaving)
-            && snapshot.node_of(&pod.uid).is_none()
-            && !self.has_nominated_room(pod)
-            && self.has_volume_on(pod, &node.name)
-            && (hold.room.properties().guards_new_volume || !may_have_run(pod, &snapshot.view()))
-            && (has_untolerated_taint(&node.taints, &pod.spec)
-                || snapshot.nominated_for(&node.name).any(preempts)
-                || self.may_soon_fit(pod, &node.name));
-        waits.then(|| hold.ordered_until.unwrap_or(hold.changed).plus(LONG_WAIT))
-    }
-
-    /// Whether a pod fits on a node if extenders and the rules between pods are ignored.
-    fn may_soon_fit(&self, pod: &PodInfo, node: &Str) -> bool {
-        let view = self.cache.snapshot.view();
-        let framework = self.frameworks.get(&pod.template.scheduler_name);
-        let found = framework.zip(view.nodes().find(node));
-        found.is_some_and(|(framework, node)| {
-            framework.fits_apart_from(&[&BETWEEN_PODS[..], &[EXTENDERS]].concat(), pod, &view, node)
-        })
-    }
-
-    /// Whether `pod` has a volume (on any node), a PV reserved, or a claim that selects `node`.
-    fn has_volume_on(&self, pod: &PodInfo, node: &Str) -> bool {
-        let view = self.cache.snapshot.view();
-        has_volume(pod, &view)
-            || new_claims(pod, &view).any(|claim| {
-                claim.selected_node.as_ref() == Some(node)
-                    || !view.volumes().set_aside_for(claim).is_empty()
-            })
     }
 
     /// Whether the pod's namespace is being deleted, or its replacement will use another scheduler.

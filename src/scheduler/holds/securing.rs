@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::hold::{Hold, covers};
+use super::hold::Hold;
 use super::line::Place;
 use super::{AT_LIMIT, HoldState};
 use crate::api::hold::{HeldRoom, Purpose};
@@ -256,19 +256,12 @@ impl Scheduler {
 
         let pod = Arc::clone(&binding.pod);
         let purpose = if binding.claims.is_empty() { Purpose::Binding } else { Purpose::Volume };
-        let new = HeldRoom::for_pending(&pod.key, &binding.node, purpose);
-        let room = match self.hold_of_binding(uid) {
-            None => Some(new),
-            // Turn the existing hold into one for a volume. Only that kind can get a higher
-            // priority, and stays if the binding fails.
-            Some(old) if !binding.claims.is_empty() && old.room.properties().is_for_pending => {
-                Some(new)
-            }
-            Some(old) => (!covers(&old.model, &pod)).then(|| old.room.clone()),
-        };
-        if let Some(room) = room {
-            self.keep_room(room, &pod, now);
-        }
+        // An existing hold keeps its purpose, unless it can become one for a volume: only that kind
+        // can get a higher priority.
+        let old = self.hold_of_binding(uid).map(|old| old.room.clone());
+        let old = old.filter(|old| purpose == Purpose::Binding || !old.properties().is_for_pending);
+        let room = old.unwrap_or_else(|| HeldRoom::for_pending(&pod.key, &binding.node, purpose));
+        self.keep_room(room, &pod, now);
         self.enter(uid, Phase::Securing(Stage::Held(None)), now);
     }
 

@@ -5,7 +5,6 @@
 
 use std::sync::Arc;
 
-use super::hold::Hold;
 use crate::api::PodSpec;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::framework::choice::best;
@@ -38,13 +37,12 @@ impl Scheduler {
         }
 
         if let Some(node) = held {
-            self.end_hold(&(pod.key.clone(), node), now);
+            self.give_up_hold(&(pod.key.clone(), node), now);
         }
         // Replace only a hold left by a failed binding or preemption: such a hold would end anyway.
-        let is_free = |node: &Str| {
-            self.holds.get(&pod.key, node).is_none_or(|old| old.room.properties().is_of_one_attempt)
-        };
-        if let Some(node) = node.filter(is_free) {
+        let old = node.as_ref().and_then(|node| self.holds.get(&pod.key, node));
+        let is_free = old.is_none_or(|old| old.room.properties().is_of_one_attempt);
+        if let Some(node) = node.filter(|_| is_free) {
             self.keep_room(HeldRoom::for_pending(&pod.key, &node, Purpose::Start), pod, now);
             self.count_holds();
         }
@@ -89,15 +87,15 @@ impl Scheduler {
     }
 
     /// Whether a pending member still waits for the node of its hold.
-    pub(super) fn awaits_start(&self, hold: &Hold, pod: &PodInfo, node: NodeIndex) -> bool {
-        self.queue.get(&pod.uid).is_some_and(|queued| !queued.is_gated())
+    pub(super) fn awaits_start(&self, pod: &PodInfo, node: NodeIndex) -> bool {
+        let view = &self.cache.snapshot.view();
+        self.held_start(pod) == Some(view.nodes().name(node))
             && !self.has_nominated_room(pod)
-            && self.held_start(pod) == Some(&hold.room.node)
-            && self.leaves_room_for_daemons(pod, node, &self.cache.snapshot.view())
+            && self.leaves_room_for_daemons(pod, node, view)
     }
 
     /// Whether the pod is nominated in the snapshot. Its status can still name a withdrawn node.
-    pub(super) fn has_nominated_room(&self, pod: &PodInfo) -> bool {
+    fn has_nominated_room(&self, pod: &PodInfo) -> bool {
         self.cache.snapshot.is_nominated(&pod.uid, self.cache.nominated_node(pod))
     }
 

@@ -141,7 +141,7 @@ impl Scheduler {
 
 /// Whether a pod's selector and tolerations allow a node. Temporary taints are ignored, because the
 /// other scheduler may already have seen their removal.
-fn may_use(pod: &PodInfo, node: &NodeInfo) -> bool {
+pub(super) fn may_use(pod: &PodInfo, node: &NodeInfo) -> bool {
     let repels = |taint: &Taint| {
         !taint.is_passing() && has_untolerated_taint(std::slice::from_ref(taint), &pod.spec)
     };

@@ -2,6 +2,7 @@
 
 mod bystanders;
 mod leaving;
+mod new_volumes;
 mod own_pods;
 mod passing;
 mod retrying;

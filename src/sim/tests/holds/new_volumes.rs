@@ -1,0 +1,157 @@
+//! The hold at a new volume follows from the claims, whatever else has happened to the member.
+
+use super::rivals::{app, rival, waiting_for_volume};
+use super::{HOLDS, SECOND, holds, with_disk};
+use crate::api::hold::HELD_BECAUSE;
+use crate::model::{CORDONED, PodKey};
+use crate::placement::{HOST, ZONE};
+use crate::scheduler::{Event, Op, Outcome, Reply};
+use crate::sim::tests::site::{MINUTE, Site, host, web};
+use crate::testing::PodBuilder;
+use crate::testing::storage::{claim, volume};
+
+impl Site {
+    /// Binds `data-0` now to a volume in zone a, which was ordered for `a1`.
+    fn deliver_zonal(&mut self) {
+        let created = self.ago(0);
+        let disk = volume("disk").class("disks").of("data-0", "data-0").reached_from(ZONE, &["a"]);
+        self.see(Event::upsert(disk.build()));
+        let data = claim("data-0").class("disks").selected("a1").bound_to("disk").version("9");
+        self.see(Event::upsert(data.with(|it| it.metadata.creation_timestamp = created).build()));
+    }
+
+    fn taint(&mut self, name: &str) {
+        self.add_node(host(name, "3").taint("maintenance", "", "NoSchedule"));
+    }
+
+    fn held_nodes(&self) -> Vec<&str> {
+        let holds = self.api.pods().filter(|pod| pod.metadata.namespace == HOLDS);
+        holds.map(|pod| &*pod.status.nominated_node_name).collect()
+    }
+}
+
+#[test]
+fn a_write_that_the_watch_has_not_shown_keeps_the_room_and_rules_out_other_zones() {
+    for outcome in [Outcome::Applied(Some("2".into())), Outcome::Unknown] {
+        let mut site = Site::with_one_node("3");
+        site.set(with_disk(0).priority(10));
+        site.pass(SECOND);
+        site.set(app("batch", "2"));
+        let is_confirmed = outcome != Outcome::Unknown;
+        let write = site.lost.remove(0);
+        site.answer(Reply::new(write.id, outcome));
+        if is_confirmed {
+            site.add_node(host("b1", "2"));
+            site.set(web("bystander", "b1"));
+        }
+        site.taint("a1");
+        site.pass(10 * SECOND);
+        assert_eq!((site.held_nodes(), site.evicted()), (vec!["a1"], vec![]), "{is_confirmed}");
+    }
+}
+
+#[test]
+fn a_hold_that_began_for_another_purpose_stays_for_the_volume() {
+    for purpose in ["Move", "Preemption", "Start", "Wait", "Binding"] {
+        let mut site = waiting_for_volume(|_| false);
+        let mut hold = site.api.pods().find(|it| it.metadata.namespace == HOLDS).unwrap().clone();
+        let because = [(HELD_BECAUSE.into(), purpose.into())];
+        let others = hold.metadata.annotations.iter().filter(|(key, _)| *key != HELD_BECAUSE);
+        let others = others.map(|(key, value)| (key.clone(), value.clone()));
+        hold.metadata.annotations = others.chain(because).collect();
+        let event = site.api.update(hold);
+        site.see(event);
+        site.set(app("batch", "2"));
+        // The node looks full until this pod has ended.
+        site.set(rival("slow", "2").on("a1").terminating());
+        site.deliver_zonal();
+        site.change_leader();
+        site.pass(MINUTE);
+
+        let gone = site.api.delete(&PodKey::new("default", "slow")).unwrap();
+        site.see(gone);
+        site.pass(5 * SECOND);
+        assert_eq!(site.shown_on("default", "db-0"), "a1", "{purpose}");
+    }
+}
+
+#[test]
+fn a_member_that_looks_elsewhere_keeps_the_node_of_its_volume() {
+    let check = |case: &str, elsewhere: fn(&mut Site)| {
+        let mut site = Site::with_one_node("3");
+        site.set(with_disk(0).priority(10));
+        site.pass_selecting(1);
+        site.set(app("batch", "2").node_selector(&[(HOST, "a1")]));
+        site.taint("a1");
+        elsewhere(&mut site);
+        site.deliver_zonal();
+        site.pass(10 * SECOND);
+        assert_eq!(site.held_nodes().len(), 2, "{case}");
+
+        site.remove_node("a2");
+        site.pass(10 * SECOND);
+        site.add_node(host("a1", "3"));
+        site.pass(5 * SECOND);
+        assert_eq!((site.shown_on("default", "db-0"), site.shown_on("web", "batch")), ("a1", ""));
+    };
+    check("preemption", |site| {
+        site.loses = |op| matches!(op, Op::DeletePod { pod, .. } if pod.namespace == "web");
+        site.add_node(host("a2", "2"));
+        site.set(web("victim", "a2"));
+    });
+    check("a node that will open", |site| site.close("a2", CORDONED, 0));
+}
+
+#[test]
+fn a_hold_loses_only_its_nomination_while_the_member_does_not_fit() {
+    let mut site = waiting_for_volume(|_| false);
+    site.set(rival("important", "2").priority(100).on("a1"));
+    site.deliver_zonal();
+    site.pass(MINUTE);
+    assert_eq!(holds(&site), ["db-0  Volume"]);
+
+    site.set(app("batch", "2"));
+    site.delete("important");
+    site.pass(10 * SECOND);
+    assert_eq!((site.shown_on("default", "db-0"), site.shown_on("web", "batch")), ("a1", ""));
+}
+
+/// A member is pending beside a full node, and nothing but its claim tells of an order.
+fn found(pod: PodBuilder, is_delivered: bool) -> Site {
+    let mut site = Site::with_one_node("3");
+    site.set(rival("slow", "2").on("a1").terminating());
+    site.see(Event::upsert(claim("data-0").class("disks").selected("a1").build()));
+    if is_delivered {
+        site.deliver_zonal();
+    }
+    let created = site.ago(0);
+    site.set(pod.with(|pod| pod.metadata.creation_timestamp = created));
+    site
+}
+
+#[test]
+fn the_claim_alone_gives_a_hold_that_lasts_for_the_order_and_15_minutes_more() {
+    for is_delivered in [false, true] {
+        let mut site = found(with_disk(0), is_delivered);
+        if !is_delivered {
+            site.pass(180 * MINUTE);
+            assert_eq!(holds(&site), ["db-0 a1 Volume"]);
+            site.deliver_zonal();
+        }
+        site.pass(10 * MINUTE);
+        site.change_leader();
+        site.pass(4 * MINUTE);
+        assert_eq!(holds(&site), ["db-0 a1 Volume"], "{is_delivered}");
+        site.pass(MINUTE + SECOND);
+        assert_eq!(holds(&site), [""; 0], "{is_delivered}");
+    }
+}
+
+#[test]
+fn a_claim_holds_no_node_that_its_pod_may_not_use() {
+    for pod in [with_disk(0).gate("example.com/wait"), with_disk(0).node_selector(&[(ZONE, "b")])] {
+        let mut site = found(pod, false);
+        site.pass(MINUTE);
+        assert_eq!(holds(&site), [""; 0]);
+    }
+}
