@@ -11,8 +11,8 @@ use super::{FOUND, Format, new_table, print, print_json, print_yaml, progress};
 use crate::api::phase::PhaseName;
 use crate::config::{EffectiveConfiguration, SchedulerConfiguration, resolve};
 use crate::faults::{
-    Campaign, CampaignMode, CampaignReport, FAULTS, FaultSet, Meetings, RepairCounts, SCHEMA,
-    Setup, Violation,
+    BrokenSeed, Campaign, CampaignMode, CampaignReport, CheckCounts, FAULTS, FaultSet, IdleCheck,
+    Meetings, RepairCounts, SCHEMA, Setup, Tallies, Violation,
 };
 use crate::framework::Registry;
 use crate::planted::{Bug, PLANTED};
@@ -36,18 +36,25 @@ pub struct FaultsArgs {
     /// With --faults: report a broken promise without searching for a smaller run.
     #[arg(long, hide = true, requires = "faults")]
     no_shrink: bool,
+    /// With --faults: print all that happens in the first seed, before the report.
+    #[arg(long, hide = true, requires = "faults", conflicts_with = "output")]
+    trace: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct SeedRange(pub std::ops::Range<u64>);
 
 #[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 struct FaultsReport {
     #[serde(flatten)]
     campaign: CampaignReport,
     #[serde(skip_serializing_if = "Option::is_none")]
     repair: Option<RepairCounts>,
     phases: Meetings,
+    checks: CheckCounts,
+    idle_checks: Vec<IdleCheck>,
+    broken_seeds: Vec<BrokenSeed>,
 }
 
 /// How many seeds were needed to find each planted bug.
@@ -72,6 +79,7 @@ struct FoundBug {
 struct Runner<'a> {
     faults: FaultSet,
     mode: CampaignMode,
+    is_traced: bool,
     seeds: std::ops::Range<u64>,
     configuration: &'a EffectiveConfiguration,
     registry: &'a Registry,
@@ -94,6 +102,7 @@ pub(super) fn run(
     let runner = Runner {
         faults,
         mode: CampaignMode { repair: args.repair, shrink: !args.no_shrink },
+        is_traced: args.trace,
         seeds,
         configuration: &configuration,
         registry: &registry,
@@ -121,7 +130,7 @@ impl Runner<'_> {
             Format::Yaml => print_yaml(&report)?,
             Format::Text => print(&text(&report))?,
         }
-        let failed = report.campaign.violated > 0;
+        let failed = report.campaign.violated > 0 || !report.idle_checks.is_empty();
         Ok(if failed { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
     }
 
@@ -158,17 +167,23 @@ impl Runner<'_> {
             threads: available_parallelism().map_or(1, usize::from),
             until_broken: bug.is_some(),
         };
+        if self.is_traced {
+            print(&(campaign.trace(self.mode.repair)?.join("\n") + "\n\n"))?;
+        }
         let seeds = self.seeds.end.saturating_sub(self.seeds.start);
         let bar = progress::bar(seeds, "{bar:40} {pos}/{len} seeds, {eta} left {msg}");
         bar.set_message(bug.map(Bug::name).unwrap_or_default());
         let progress = |done| bar.set_position(done);
-        let (campaign, counts, phases) = campaign.run_in(self.mode, progress)?;
+        let (campaign, tallies) = campaign.run_in(self.mode, progress)?;
         bar.finish_and_clear();
-        Ok(FaultsReport { campaign, repair: self.mode.repair.then_some(counts), phases })
+        let Tallies { repair, phases, checks, idle_checks, broken_seeds } = tallies;
+        let repair = self.mode.repair.then_some(repair);
+        Ok(FaultsReport { campaign, repair, phases, checks, idle_checks, broken_seeds })
     }
 }
 
-fn text(FaultsReport { campaign: report, repair, phases }: &FaultsReport) -> String {
+fn text(all: &FaultsReport) -> String {
+    let FaultsReport { campaign: report, repair, phases, checks, idle_checks, broken_seeds } = all;
     let mut table = new_table(&["fault", "times", "what happens"], 1..2);
     for ((name, times), (_, _, what)) in report.injected.iter().zip(FAULTS) {
         table.add_row([name.to_owned(), times.to_string(), what.to_owned()]);
@@ -186,8 +201,17 @@ fn text(FaultsReport { campaign: report, repair, phases }: &FaultsReport) -> Str
         let counts = report.extender.iter().map(|(what, times)| format!("{times} {what}"));
         text += &format!("\nextender: {}\n", Vec::from_iter(counts).join(", "));
     }
+    text += &checks_text(checks);
     for violation in &report.violations {
         text += &violation_text(violation);
+    }
+    for BrokenSeed { seed, invariant, text: how } in
+        broken_seeds.iter().skip(report.violations.len())
+    {
+        text += &format!("\nseed {seed} breaks {invariant}: {how}\n");
+    }
+    for IdleCheck { check, precondition } in idle_checks {
+        text += &format!("\ncheck {check} has never met its precondition: {precondition}\n");
     }
     let violated = match report.violated {
         0 => "no promise was broken".to_owned(),
@@ -208,6 +232,14 @@ fn phases_text(meetings: &Meetings) -> String {
         row(&format!("{disturbance:?}"), times)
     });
     format!("\n{}{}", row("met in phase", names), rows.collect::<String>())
+}
+
+fn checks_text(checks: &CheckCounts) -> String {
+    let mut table = new_table(&["check", "precondition met"], 1..2);
+    for (check, times) in &checks.0 {
+        table.add_row([(*check).to_owned(), times.to_string()]);
+    }
+    format!("\n{}\n", table.trim_fmt())
 }
 
 fn repair_text(counts: &RepairCounts) -> String {

@@ -79,4 +79,8 @@ pub enum ControllerAct {
     Outage(Vec<PodKey>),
     /// The autoscaler adds a node for this placeholder pod.
     AddNode(PodKey),
+    /// An upgrade cordons the node at this position of the plan.
+    Cordon(usize),
+    /// It evicts the pods of that node, until this time at most.
+    Drain(usize, Box<api::Node>, Instant),
 }

@@ -10,6 +10,7 @@ use serde::Serialize;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::checker::Broken;
+use super::checks::{CheckCounts, IdleCheck, Needs};
 use super::fault::{FaultSet, Injected};
 use super::meetings::Meetings;
 use super::outcome::{RepairCounts, RunOutcome};
@@ -24,7 +25,7 @@ use crate::planted::{Bug, plant};
 pub const SCHEMA: &str = "quorate.dev/simulate-faults/v1";
 /// One of this many seeds is run twice, to check that the result depends only on the seed.
 const TWICE_EVERY: u64 = 100;
-/// The most violations that are shrunk and described in the report. The others are only counted.
+/// The most violations that are shrunk and described in the report. The others are only listed.
 const TOLD_MAX: usize = 3;
 
 /// The settings of a simulation over a range of seeds.
@@ -95,24 +96,63 @@ pub(crate) struct CampaignMode {
     pub shrink: bool,
 }
 
+/// What a campaign has counted beside its report.
+#[derive(Debug, Default)]
+pub(crate) struct Tallies {
+    pub repair: RepairCounts,
+    pub phases: Meetings,
+    pub checks: CheckCounts,
+    pub idle_checks: Vec<IdleCheck>,
+    pub broken_seeds: Vec<BrokenSeed>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct BrokenSeed {
+    pub seed: u64,
+    pub invariant: &'static str,
+    pub text: String,
+}
+
 impl Campaign<'_> {
     /// Runs all seeds. Calls `progress` with the number of finished seeds.
     pub fn run(&self, progress: impl Fn(u64) + Sync) -> Result<CampaignReport, ProfileError> {
         Ok(self.run_in(CampaignMode { repair: false, shrink: true }, progress)?.0)
     }
 
-    /// Like `run`, but in the given mode. Also returns the counts of repairs and of disturbances.
+    /// Like `run`, but in the given mode, and with more counts.
     pub(crate) fn run_in(
         &self,
         mode: CampaignMode,
         progress: impl Fn(u64) + Sync,
-    ) -> Result<(CampaignReport, RepairCounts, Meetings), ProfileError> {
+    ) -> Result<(CampaignReport, Tallies), ProfileError> {
         let results = self.run_seeds(mode.repair, progress)?;
-        let mut counts = RepairCounts::default();
-        results.values().for_each(|outcome| counts.add(&outcome.repair));
-        let mut meetings = Meetings::default();
-        results.values().for_each(|outcome| meetings.add(&outcome.meetings));
-        Ok((self.report(&results, mode)?, counts, meetings))
+        let mut tallies = Tallies::default();
+        for (&seed, outcome) in &results {
+            tallies.repair.add(&outcome.repair);
+            tallies.phases.add(&outcome.meetings);
+            tallies.checks.add(&outcome.checks);
+            if let Some(Broken { invariant, text, .. }) = outcome.broken.clone() {
+                tallies.broken_seeds.push(BrokenSeed { seed, invariant, text });
+            }
+        }
+        // A planted bug can keep a check from its precondition.
+        let seeds = if self.bug.is_some() { 0 } else { results.len() as u64 };
+        tallies.idle_checks = tallies.checks.idle(seeds, |needs| match needs {
+            Needs::AllFaults => self.faults == FaultSet::all(),
+            Needs::Repair => mode.repair,
+            Needs::Extenders => self.setup.has_extender(),
+            Needs::Defaults => !mode.repair && !self.setup.has_extender(),
+        });
+        Ok((self.report(&results, mode)?, tallies))
+    }
+
+    /// Runs the first seed, and returns all that has happened in it.
+    pub(crate) fn trace(&self, repair: bool) -> Result<Vec<String>, ProfileError> {
+        let scope = Scope { faults: self.faults, repair, ..Scope::default() };
+        plant(self.bug);
+        let outcome = run(self.setup, self.seeds.start, &scope, true);
+        plant(None);
+        Ok(outcome?.trace)
     }
 
     fn run_seeds(
@@ -167,6 +207,7 @@ impl Campaign<'_> {
         let scope = Scope { faults: self.faults, repair, ..Scope::default() };
         let mut outcome = run(self.setup, seed, &scope, false)?;
         if is_repeated(seed) && outcome.broken.is_none() {
+            outcome.checks.count("R2");
             let again = run(self.setup, seed, &scope, false)?;
             if again.hash != outcome.hash {
                 let text = format!("the same seed gave {} and {}", outcome.hash, again.hash);

@@ -7,9 +7,9 @@
 //! | S2 | no node is overcommitted, as far as the process could know |
 //! | S3 | required constraints hold |
 //! | S5 | pods of other schedulers are not written; gated and terminating pods are not bound |
-//! | S6 | nothing is sent after its deadline, or decided on an outdated view of the cluster |
+//! | S6 | nothing is sent after its deadline, and no pod is bound or moved on an outdated view |
 //! | S7 | a leader knows the bindings of earlier leaders, and settles its own before it resigns |
-//! | S8 | a process waits as long as a 429 response asks for |
+//! | S8 | bindings wait as long as a 429 response to a binding asks for |
 //! | S9 | no audit finds the cache to differ from the API server |
 //! | S10 | a volume belongs to one claim, and has at least the requested size |
 //! | S11 | a pod is bound only after its claims, and only to a node that reaches their volumes |
@@ -22,13 +22,15 @@
 //! | S18 | only pods that may be moved or displaced are evicted |
 //! | S19 | moves do not repeat without end |
 //! | S20 | preemption for one pod does not repeat without end |
-//! | S21 | holds never run, and are limited in number |
+//! | S21 | holds never run |
 //! | S22 | the eviction guard lets no member go that a database needs |
 //! | S23 | a hold keeps only usable room, and counts beside the old pod only if a pod competes |
 //! | S24 | no placeholder can run, and an anchor keeps only a node that its member asked for |
 //! | S25 | the other scheduler strands no member on a volume that Quorate has ordered |
 //! | S26 | a pod goes only to a node that the extender's latest answer accepts |
 //! | S27 | the scheduler's tables have no entry for a pod that is gone, or that its phase forbids |
+//! | S28 | no member is placed unsafely while a safe node has room, or has just been cordoned |
+//! | S29 | a member that restarts keeps its room against pods of its priority |
 //! | T1 | a tenant whose pods make trouble delays nobody else |
 //! | L1 | once faults end, every pod that fits somewhere is bound, if need be after evictions |
 //! | L2 | each pod that is pending in the API server is in the queue |
@@ -51,6 +53,8 @@ mod evictions;
 mod holds;
 mod own_pods;
 mod repair;
+mod restarts;
+mod safe_places;
 mod selection;
 mod stranded;
 mod succession;
@@ -64,7 +68,10 @@ pub use self::easy_repairs::unfinished_repair;
 use self::holds::PreemptionRecord;
 use self::own_pods::OwnPodRecord;
 use self::repair::RepairRecord;
+use self::restarts::RestartRecord;
+use self::safe_places::PlacementRecord;
 use self::stranded::OrderRecord;
+use super::checks::CheckCounts;
 use super::history::{History, StoredObject, StoredWrite, Writer};
 use super::lease::RENEW_DEADLINE;
 use super::mirror::Mirror;
@@ -102,6 +109,9 @@ pub struct Checker {
     pub delays: BindingDelays,
     pub repair: RepairRecord,
     pub orders: OrderRecord,
+    pub restarts: RestartRecord,
+    pub checks: CheckCounts,
+    placements: PlacementRecord,
     preemption: PreemptionRecord,
     own_pods: OwnPodRecord,
     posts: Vec<Post>,
@@ -124,6 +134,8 @@ pub struct Checker {
     /// For each process, when its wait after a 429 response ends, and when it got the last
     /// such response.
     patience: FxHashMap<usize, (Instant, Instant)>,
+    /// How many audits each process has completed.
+    audits: FxHashMap<usize, u64>,
     pub broken: Option<Broken>,
 }
 
@@ -210,9 +222,11 @@ impl Checker {
                 return;
             }
             Op::Fence { pod, uid, .. } | Op::PatchCondition { pod, uid, .. } => {
+                self.count_wait(sent.process, pod, history);
                 return self.check_scope(sent.process, pod, uid, false);
             }
             Op::Write { write } => {
+                self.mirrors.entry(sent.process).or_default().writes(sent.effect.id);
                 self.note_order(sent.process, write, history);
                 return self.check_selection(sent, write, history);
             }
@@ -226,7 +240,7 @@ impl Checker {
                 if let RepairOp::Evict { pod, .. } = op {
                     self.check_age(sent, pod, "evicted");
                 }
-                return self.check_repair(sent.process, op);
+                return self.check_repair(sent.process, op, sent.now);
             }
             Op::GetPod { .. } | Op::Record { .. } => return,
         };
@@ -240,6 +254,8 @@ impl Checker {
     /// S6: checks that a call is sent before its deadline and, unless it only reads a pod, while
     /// its process holds the lease. Returns the id of the binding, if the call is one.
     pub fn leaves(&mut self, sent: Wanted<'_>) -> Option<PostId> {
+        self.checks.count("S6 deadline");
+        self.checks.count_if("S6 lease", self.candidates.contains_key(&sent.process));
         if sent.now > sent.effect.not_after {
             self.report("S6", format!("sent after its time: {:?}", sent.effect.op), &[]);
         }
@@ -327,9 +343,13 @@ impl Checker {
     /// Checks a write that the API server has stored. `post` is the binding that caused it, if any.
     pub fn wrote(&mut self, write: &StoredWrite, post: Option<PostId>, history: &History) {
         self.note_repair(write);
-        self.check_hold(write, history);
+        self.placements.note_write(write);
+        self.check_hold(write);
         self.check_node_request(write, history);
         self.check_stranded(write, history);
+        let is_bound =
+            matches!(&write.new, Some(StoredObject::Claim(it)) if !it.spec.volume_name.is_empty());
+        self.checks.count_if("S10", is_bound);
         if let Some((text, about)) = history.stores().broken_by(write) {
             self.report("S10", text, &[&about]);
         }
@@ -355,6 +375,8 @@ impl Checker {
     /// S9: reports a violation if an audit has found the cache of a process to differ from
     /// the API server.
     pub fn audited(&mut self, process: usize, results: &AuditResults) {
+        let before = self.audits.insert(process, results.completed).unwrap_or(0);
+        self.checks.count_if("S9", results.completed > before);
         if let Some((key, field)) = &results.last {
             let text = format!("an audit of process {process} found {key} to differ in {field}");
             self.report("S9", text, &[&key.name]);
@@ -375,6 +397,7 @@ impl Checker {
         }
         self.check_age(sent, key, "bound");
         let patience = self.patience.get(&sent.process);
+        self.checks.count_if("S8", patience.is_some());
         if patience.is_some_and(|(until, since)| sent.now > *since && sent.now < *until) {
             self.report("S8", format!("{key} was bound while 429 asked for patience"), &[]);
         }
@@ -382,6 +405,7 @@ impl Checker {
 
     /// S6: checks that a pod is neither bound nor evicted on an outdated view of the cluster.
     fn check_age(&mut self, sent: Wanted<'_>, key: &PodKey, action: &str) {
+        self.checks.count("S6 age");
         let heard = self.mirrors.get(&sent.process).and_then(Mirror::heard);
         let age = heard.map_or(Duration::MAX, |heard| sent.now.since(heard));
         if age > STALE_AFTER + STALE_GRACE {
@@ -394,6 +418,7 @@ impl Checker {
     /// is a binding (`bind`), the pod must also exist and wait for a node.
     fn check_scope(&mut self, process: usize, key: &PodKey, uid: &Str, bind: bool) {
         let pod = self.mirrors.get(&process).and_then(|mirror| mirror.pods.get(key));
+        self.checks.count("S5");
         let wrong = match pod.filter(|pod| pod.metadata.uid == *uid) {
             None if bind => Some("is known to be gone"),
             // A process may act on an answer before it reads the watch event that shows
@@ -420,7 +445,7 @@ impl Checker {
         let placed = self.placed(sent.process, &uid, mirror, history);
         let on_node = placed.iter().filter(|placed| *placed.node == *node);
         let known = on_node.filter(|placed| !self.is_sent_elsewhere(sent.process, placed));
-        let known = known.map(|placed| placed.pod.metadata.uid.clone()).collect();
+        let known: BTreeSet<Str> = known.map(|placed| placed.pod.metadata.uid.clone()).collect();
         let scene = Scene { nodes: &mirror.nodes, placed };
         let pod = mirror.pods.get(key);
         let refused = pod.and_then(|pod| scene.refuses(pod, node));
@@ -428,6 +453,11 @@ impl Checker {
         let claims = pod.map(|pod| mirror.stores().uids(pod)).unwrap_or_default();
         let refused =
             refused.or_else(|| Some(("S11", mirror.stores().unready(pod?, seen.as_ref()?)?)));
+        let has_rules =
+            |pod: &Arc<api::Pod>| pod.spec.affinity.is_some() || !pod.spec.node_selector.is_empty();
+        self.checks.count_if("S2", !known.is_empty());
+        self.checks.count_if("S3", pod.is_some_and(has_rules));
+        self.checks.count_if("S11", !claims.is_empty());
         if let Some((invariant, reason)) = refused {
             let text = format!("{key} is sent to {node}, but {reason}");
             self.report(invariant, text, &[&key.name, node]);
@@ -466,6 +496,7 @@ impl Checker {
     /// that another process has not sent yet is ignored here: it must never be sent, and
     /// `leaves` checks that.
     fn check_promises(&mut self, process: usize, uid: &Str, node: &Str, history: &History) {
+        self.checks.count_if("S1", self.posts.iter().any(|it| it.uid == *uid && it.node != *node));
         let mut others = self.posts.iter().filter(|post| {
             (post.left || post.process == process)
                 && post.uid == *uid

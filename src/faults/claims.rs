@@ -12,6 +12,7 @@ use crate::api;
 use crate::model::{PodKey, Str};
 
 const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
+const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 const STORAGE: &str = "storage";
 
 /// A view of claims, volumes and storage capacities: either the real state, or what a
@@ -97,6 +98,23 @@ impl Stores<'_> {
                 Some(LOCAL | POOLED) if self.has_disk(claim, node) => None,
                 _ => Some(format!("there is no volume for {}", key.name)),
             }
+        })
+    }
+
+    /// Why a volume that is ordered, but not bound yet, keeps the pod from the node: its claim
+    /// selects another node, or a disk elsewhere is reserved for the claim.
+    pub fn ordered_elsewhere(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
+        let claims = names(pod).filter_map(|key| self.claims.get(&key));
+        claims.filter(|claim| claim.spec.volume_name.is_empty()).find_map(|claim| {
+            let is_reserved = |disk: &&Arc<api::PersistentVolume>| {
+                disk.spec.claim_ref.as_ref().is_some_and(|it| it.uid == claim.metadata.uid)
+            };
+            let mut reserved = self.volumes.values().filter(is_reserved).peekable();
+            let is_elsewhere = match claim.metadata.annotations.get(SELECTED_NODE) {
+                Some(selected) => *selected != node.metadata.name,
+                None => reserved.peek().is_some() && !reserved.any(|disk| reaches(disk, node)),
+            };
+            is_elsewhere.then(|| format!("the volume of {} is elsewhere", claim.metadata.name))
         })
     }
 

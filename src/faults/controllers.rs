@@ -64,6 +64,8 @@ impl World<'_> {
             ControllerAct::Crash(key) => self.crash(&key),
             ControllerAct::Outage(nodes) => nodes.iter().for_each(|node| self.fail_node(node)),
             ControllerAct::AddNode(placeholder) => self.add_node(&placeholder),
+            ControllerAct::Cordon(position) => self.cordon(position),
+            ControllerAct::Drain(position, open, until) => self.drain(position, open, until),
         }
     }
 
@@ -328,7 +330,7 @@ impl World<'_> {
         self.write(Writer::Other, StoredObject::Node(Arc::new(new_node(&name, &zone))), None);
     }
 
-    fn pods_on(&self, node: &Str) -> Vec<Arc<api::Pod>> {
+    pub(super) fn pods_on(&self, node: &Str) -> Vec<Arc<api::Pod>> {
         self.history.pods.values().filter(|pod| pod.spec.node_name == *node).cloned().collect()
     }
 }

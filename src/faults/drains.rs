@@ -53,6 +53,8 @@ impl World<'_> {
             ledger.forget_old(0);
             let outcome = request.decide(&view, &domains, &mut ledger, 0, LIMIT);
             let passes = !matches!(outcome, Outcome::Ruled(Ruling::Refuse(_)));
+            let is_needed = left.contains(&uid) && left.len() <= database.needed;
+            self.checker.checks.count_if("S22", is_needed);
             if passes && left.remove(&uid) && left.len() < database.needed {
                 let text =
                     format!("the guard lets {} go, and {} stops", request.pod.key, database.name);

@@ -37,10 +37,8 @@ impl World<'_> {
     /// Records the member whose hold the API server refuses, and returns the HTTP status
     /// of the refusal.
     pub(super) fn refuse_hold(&mut self, op: &RepairOp) -> u16 {
-        let hold = new_pod(op).and_then(Result::ok);
-        if let Some(room) = hold.as_ref().and_then(HeldRoom::of) {
-            self.checker.note_denied_restart(&room, &self.history);
-            self.checker.orders.note_refused_hold(room.member);
+        if let Some(Ok(hold)) = new_pod(op) {
+            self.checker.note_denied_hold(hold);
         }
         DENIED
     }
@@ -67,6 +65,7 @@ impl World<'_> {
             self.excuse_waits();
             let hold = self.history.pods.keys().find(|key| is_hold(key)).cloned();
             if hold.is_none() && self.now >= self.may_wait_until {
+                self.checker.checks.count_if("L9", self.checker.repair.counts.holds > 0);
                 break;
             }
             if changes != self.checker.repair.changes {

@@ -130,6 +130,12 @@ impl ProcessHost {
         self.process.stop(now);
     }
 
+    /// Notes that the process has not run before `now`, because it was paused or its clock has
+    /// jumped. Its time to stop begins again.
+    pub fn skip_to(&mut self, now: Instant) {
+        self.stops_since = self.stops_since.map(|_| self.clock.read(now));
+    }
+
     /// Passes the answer to a call about the lease to the election.
     pub fn elected(&mut self, now: Instant, number: u64, answer: lease::LeaseAnswer) {
         let random = self.dice.number();

@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::claims::Stores;
-use super::history::StoredObject;
+use super::history::{History, StoredObject};
 use super::messages::Message;
 use super::replica::Line;
 use crate::api;
-use crate::api::Kind;
+use crate::api::{Kind, ObjectMeta};
 use crate::model::{Instant, PodKey, Str};
 use crate::process::Ask;
+use crate::scheduler::{EffectId, Outcome, Reply};
 use crate::watch::Request;
 
 /// The objects that one process must know from its lists, watches and answers.
@@ -25,6 +26,10 @@ pub struct Mirror {
     feeds: [MirroredFeed; Kind::WATCHED.len()],
     /// Pods from the answers to calls, which the scheduler has not read yet.
     answers: Vec<Arc<api::Pod>>,
+    /// The writes of claims and volumes that the process has sent, and those that the API server
+    /// has confirmed since the last turn.
+    writes: BTreeSet<EffectId>,
+    confirmed: Vec<StoredObject>,
     /// The uids of the pods that an answer has shown to be finished or replaced. Later watch events
     /// about these pods are outdated, and are ignored.
     ended: BTreeSet<Str>,
@@ -90,17 +95,42 @@ impl Mirror {
         self.answers.push(Arc::new(pod.clone()));
     }
 
-    /// Applies the pods from all queued answers, which can be newer than the watch. A pod that is
+    /// Records that the process sends a write of a claim or a volume.
+    pub fn writes(&mut self, id: EffectId) {
+        self.writes.insert(id);
+    }
+
+    /// If `reply` confirms such a write, queues the object that it has stored.
+    pub fn confirms(&mut self, reply: &Reply, history: &History) {
+        if self.writes.remove(&reply.id)
+            && let Outcome::Applied(Some(version)) = &reply.outcome
+            && let Ok(revision) = version.parse::<u64>()
+        {
+            let write = history.after(revision.saturating_sub(1)).first();
+            self.confirmed.extend(write.and_then(|write| write.new.clone()));
+        }
+    }
+
+    /// Applies the objects from all queued answers, which can be newer than the watch. One that is
     /// not in the mirror is ignored: the watch has either not shown it yet, or has already shown
     /// its deletion.
     pub fn read_answers(&mut self) {
+        for object in std::mem::take(&mut self.confirmed) {
+            let key = object.key();
+            let is_later = self.known(&object).is_some_and(|known| is_newer(object.meta(), known));
+            match object {
+                StoredObject::Claim(claim) if is_later => _ = self.claims.insert(key, claim),
+                StoredObject::Volume(volume) if is_later => _ = self.volumes.insert(key, volume),
+                _ => {}
+            }
+        }
         for pod in std::mem::take(&mut self.answers) {
             let key = StoredObject::Pod(pod.clone()).key();
             if let Some(known) = self.pods.get(&key).filter(|known| is_heir(&pod, known)) {
                 self.ended.insert(known.metadata.uid.clone());
                 self.pods.remove(&key);
             }
-            if !self.pods.get(&key).is_some_and(|known| is_newer(&pod, known)) {
+            if !self.pods.get(&key).is_some_and(|known| is_newer(&pod.metadata, &known.metadata)) {
                 continue;
             }
             // A finished pod is treated as deleted.
@@ -119,8 +149,8 @@ impl Mirror {
         feed.told_list = feed.lists > 0;
         for (key, object) in std::mem::take(&mut feed.fresh) {
             match (kind, object) {
-                (_, Some(StoredObject::Pod(pod)))
-                    if self.pods.get(&key).is_some_and(|known| is_newer(known, &pod)) => {}
+                (_, Some(object))
+                    if self.known(&object).is_some_and(|known| is_newer(known, object.meta())) => {}
                 (_, Some(StoredObject::Pod(pod))) if self.ended.contains(&pod.metadata.uid) => {}
                 (_, Some(StoredObject::Pod(pod))) => _ = self.pods.insert(key, pod),
                 (_, Some(StoredObject::Node(node))) => _ = self.nodes.insert(key, node),
@@ -193,23 +223,34 @@ impl Mirror {
         feed.fresh.extend(gone.into_iter().map(|key| (key, None)));
     }
 
+    /// The pod, claim or volume with the name of `object`, as the process knows it.
+    fn known(&self, object: &StoredObject) -> Option<&ObjectMeta> {
+        let key = object.key();
+        match object {
+            StoredObject::Pod(_) => self.pods.get(&key).map(|pod| &pod.metadata),
+            StoredObject::Claim(_) => self.claims.get(&key).map(|claim| &claim.metadata),
+            StoredObject::Volume(_) => self.volumes.get(&key).map(|volume| &volume.metadata),
+            _ => None,
+        }
+    }
+
     fn feed(&mut self, kind: Kind) -> &mut MirroredFeed {
         &mut self.feeds[kind as usize]
     }
 }
 
-/// Whether `pod` is a later version of the same pod as `than`.
-fn is_newer(pod: &api::Pod, than: &api::Pod) -> bool {
-    pod.metadata.uid == than.metadata.uid && version(pod) > version(than)
+/// Whether `object` is a later version of the same object as `than`.
+fn is_newer(object: &ObjectMeta, than: &ObjectMeta) -> bool {
+    object.uid == than.uid && version(object) > version(than)
 }
 
 /// Whether `pod` has replaced `of` under the same name: it has another uid and a later version.
 fn is_heir(pod: &api::Pod, of: &api::Pod) -> bool {
-    pod.metadata.uid != of.metadata.uid && version(pod) > version(of)
+    pod.metadata.uid != of.metadata.uid && version(&pod.metadata) > version(&of.metadata)
 }
 
-fn version(pod: &api::Pod) -> u64 {
-    pod.metadata.resource_version.parse().unwrap_or(0)
+fn version(object: &ObjectMeta) -> u64 {
+    object.resource_version.parse().unwrap_or(0)
 }
 
 impl MirroredFeed {

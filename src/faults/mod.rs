@@ -11,6 +11,7 @@ mod aiming;
 mod budgets;
 mod campaign;
 mod checker;
+mod checks;
 mod claims;
 mod clock;
 mod controllers;
@@ -48,14 +49,18 @@ mod strains;
 mod streams;
 mod strikes;
 mod tenant;
+#[cfg(test)]
+mod tests;
 mod timed;
 mod trace;
+mod upgrade;
 mod waits;
 mod workloads;
 mod world;
 
-pub(crate) use campaign::CampaignMode;
+pub(crate) use campaign::{BrokenSeed, CampaignMode, Tallies};
 pub use campaign::{Campaign, CampaignReport, SCHEMA, Seeds, Violation};
+pub(crate) use checks::{CheckCounts, IdleCheck};
 pub use fault::{FAULTS, Fault, FaultSet, Injected, UnknownFault};
 pub(crate) use meetings::Meetings;
 pub use model::{ApiModel, Refused, WatchedChange};

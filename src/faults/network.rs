@@ -153,9 +153,8 @@ impl World<'_> {
 
     /// Handles a call that arrives at the API server.
     pub(super) fn arrive(&mut self, call: CallInFlight) {
-        let seat = &self.seats[call.who.seat];
-        let orphan = seat.host.as_ref().is_none_or(|p| p.incarnation != call.who.incarnation);
-        if orphan && self.now.since(seat.died) > ORPHAN_MAX && !is_eviction(&call.op) {
+        let end = self.seats[call.who.seat].ends.get(&call.who.incarnation);
+        if end.is_some_and(|end| self.now.since(*end) > ORPHAN_MAX) && !is_eviction(&call.op) {
             self.checker.arrived(call.post, false);
             return;
         }
@@ -278,9 +277,9 @@ impl World<'_> {
         if let Some(extender) = &mut self.extender {
             extender.note_reply(who, &reply);
         }
-        let mirror = self.checker.mirrors.get_mut(&who.seat);
-        if let (Some(pod), Some(mirror)) = (&reply.pod, mirror) {
-            mirror.answered(pod);
+        if let Some(mirror) = self.checker.mirrors.get_mut(&who.seat) {
+            reply.pod.iter().for_each(|pod| mirror.answered(pod));
+            mirror.confirms(&reply, &self.history);
         }
         if bind {
             self.checker.answered(who.seat, own, &reply);

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::checker::Broken;
+use super::checks::CheckCounts;
 use super::fault::{FaultSet, Injected};
 use super::meetings::Meetings;
 use crate::framework::ProfileError;
@@ -18,6 +19,7 @@ pub struct RunOutcome {
     pub repair: RepairCounts,
     pub extender: BTreeMap<&'static str, u64>,
     pub(super) meetings: Meetings,
+    pub(super) checks: CheckCounts,
     pub broken: Option<Broken>,
     /// A hash of all writes and decisions, which shows whether two runs were identical.
     pub hash: String,
@@ -76,6 +78,7 @@ impl RunOutcome {
         let mut next = next()?;
         next.injected.add(&self.injected);
         next.meetings.add(&self.meetings);
+        next.checks.add(&self.checks);
         next.hash = self.hash + &next.hash;
         if next.broken.is_none() {
             next.faults = self.faults;

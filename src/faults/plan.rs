@@ -25,6 +25,12 @@ const ARRIVALS_LAST: Duration = Duration::from_secs(150);
 const DROPPED_PERMILLE: u64 = 120;
 /// In runs without repair, one in this many seeds gets a cluster with databases.
 const DATABASES_EVERY: u64 = 3;
+/// Of a thousand clusters with databases, how many have no zones. All of these are upgraded.
+const ZONELESS_PERMILLE: u64 = 200;
+/// Of a thousand other clusters with databases, how many are upgraded.
+const UPGRADED_PERMILLE: u64 = 250;
+/// An upgrade begins within this time from the start of the run.
+const UPGRADE_BEGINS: Duration = Duration::from_secs(60);
 
 /// Everything that is decided before a run starts: its cluster, its faults and its
 /// scheduled actions.
@@ -83,8 +89,13 @@ impl RunPlan {
         let mut dice = Dice::new(seed, "plan");
         let faults = choose(seed, scope.faults);
         let has_databases = scope.repair || seed % DATABASES_EVERY == DATABASES_EVERY - 1;
-        let nodes =
-            if has_databases { workloads::nodes(&mut dice) } else { pods::nodes(&mut dice) };
+        let nodes = match has_databases {
+            true if Dice::new(seed, "zones").permille(ZONELESS_PERMILLE) => {
+                workloads::hosts(&mut dice)
+            }
+            true => workloads::nodes(&mut dice),
+            false => pods::nodes(&mut dice),
+        };
         let members = match has_databases {
             true => workloads::urgent_pods(&mut dice, &nodes),
             false => pods::pods(&mut dice, &nodes),
@@ -115,6 +126,7 @@ impl RunPlan {
         plan.add_pods(members, scope);
         if has_databases {
             plan.add_workloads();
+            plan.add_upgrade();
         }
         plan.drop_storage();
         plan.flap_nodes();
@@ -259,7 +271,8 @@ impl RunPlan {
         }
 
         if let Some(node) = dice.pick(&self.nodes).filter(|_| dice.permille(400)) {
-            let label = if dice.permille(400) { pods::ZONE } else { pods::HOST };
+            let is_zone = dice.permille(400) && workloads::has_zones(&self.nodes);
+            let label = if is_zone { pods::ZONE } else { pods::HOST };
             let domain = node.metadata.labels.get(label);
             let failed = self.nodes.iter().filter(|node| node.metadata.labels.get(label) == domain);
             acts.push(Act::Controller(ControllerAct::Outage(failed.map(api::Node::key).collect())));
@@ -275,6 +288,16 @@ impl RunPlan {
             self.acts.push((Instant(0).plus(dice.millis(0, millis(FAULTS_LAST))), act));
         }
         self.workloads = Some(Arc::new(workloads));
+    }
+
+    /// Sometimes plans an upgrade, unless a strain already closes some nodes and opens them again.
+    fn add_upgrade(&mut self) {
+        let mut dice = Dice::new(self.seed, "upgrade");
+        let is_drawn = dice.permille(UPGRADED_PERMILLE) || !workloads::has_zones(&self.nodes);
+        if is_drawn && !self.acts.iter().any(|(_, act)| matches!(act, Act::Restore(_))) {
+            let at = Instant(0).plus(dice.millis(0, millis(UPGRADE_BEGINS)));
+            self.acts.push((at, Act::Controller(ControllerAct::Cordon(0))));
+        }
     }
 
     /// Plans the deletion of some disks, and of the claims of some pods, whether

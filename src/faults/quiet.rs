@@ -17,7 +17,7 @@ use crate::api::Kind;
 use crate::api::hold::HeldRoom;
 use crate::cache::PodState;
 use crate::framework::ProfileError;
-use crate::model::{Instant, PodKey};
+use crate::model::PodKey;
 use crate::scheduler::CALL_DEADLINE;
 use crate::snapshot::ResourceId;
 
@@ -147,6 +147,8 @@ impl World<'_> {
         if changes != self.checker.repair.changes {
             return Ok(());
         }
+        self.checker.checks.count("L4");
+        self.checker.checks.count("L6");
         let written = self.history.after(revision).iter();
         let more = written.filter(|write| self.disturbs_quiet(write)).count() as u64;
         let listed = self.lists_read() - lists;
@@ -241,9 +243,20 @@ impl World<'_> {
                 check_liveness(&mut self.checker, host, &waiting, &scene, &self.history);
                 check_stores(&mut self.checker, host, stores);
                 check_queue(&mut self.checker, host, &waiting);
-                check_stop(&mut self.checker, host, self.now);
                 check_cache(&mut self.checker, host, &waiting, others, &scene);
             }
+        }
+        (0..self.seats.len()).for_each(|seat| self.check_stop(seat));
+    }
+
+    /// L5: checks how long ago a process was asked to stop, when it ends and when the run does.
+    pub(super) fn check_stop(&mut self, seat: usize) {
+        let host = self.seats.get(seat).and_then(|place| place.host.as_ref());
+        let since = host.and_then(|host| Some(host.clock.read(self.now).since(host.stops_since?)));
+        self.checker.checks.count_if("L5", since.is_some());
+        if let Some(since) = since.filter(|since| *since > STOPPED_WITHIN) {
+            let text = format!("a process still runs {since:?} after it was asked to stop");
+            self.checker.report("L5", text, &[]);
         }
     }
 }
@@ -266,6 +279,7 @@ fn check_liveness(
         may_be_bound && pod.metadata.deletion_timestamp.is_none()
     });
     for pod in free {
+        checker.checks.count("L1");
         let fits = |(key, node): &(&PodKey, &Arc<api::Node>)| {
             scene.refuses(pod, &key.name).is_none() && is_usable(pod, node)
         };
@@ -293,18 +307,10 @@ fn check_liveness(
     }
 }
 
-/// L5: checks that a process ends soon after it is asked to stop.
-fn check_stop(checker: &mut Checker, host: &ProcessHost, now: Instant) {
-    let since = host.stops_since.map(|at| host.clock.read(now).since(at));
-    if let Some(since) = since.filter(|since| *since > STOPPED_WITHIN) {
-        let text = format!("a process still runs {since:?} after it was asked to stop");
-        checker.report("L5", text, &[]);
-    }
-}
-
 /// L2: checks that the queue has as many pods as the API server has pending for Quorate, and that
 /// no call is still open.
 fn check_queue(checker: &mut Checker, host: &ProcessHost, waiting: &[&api::Pod]) {
+    checker.checks.count("L2");
     let lengths = host.process.scheduler().queue_lengths();
     let queued = lengths.active + lengths.backoff + lengths.unschedulable + lengths.gated;
     let queued = queued + lengths.held;
@@ -329,6 +335,7 @@ fn check_cache(
     others: usize,
     scene: &Scene<'_>,
 ) {
+    checker.checks.count("L3");
     let cache = host.process.scheduler().cache();
     let expected = scene.placed.iter().map(|placed| placed.pod);
     for pod in expected.chain(waiting.iter().copied()) {

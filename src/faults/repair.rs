@@ -129,9 +129,12 @@ impl World<'_> {
             let changes = self.checker.repair.changes;
             self.run_until(self.now.plus(IDLE_FOR))?;
 
-            let unfinished = unfinished_repair(&workloads, &self.history, self.plan.has_repair);
+            let checks = &mut self.checker.checks;
+            let unfinished =
+                unfinished_repair(&workloads, &self.history, self.plan.has_repair, checks);
             let is_idle = changes == self.checker.repair.changes && self.now >= self.may_wait_until;
             if is_idle && unfinished.is_none() {
+                self.checker.checks.count_if("L7", self.checker.repair.counts.started > 0);
                 break;
             }
             if self.now.since(Instant(0)) > deadline {
@@ -158,7 +161,10 @@ impl World<'_> {
     fn apply_repair(&mut self, by: Writer, op: &RepairOp) -> Result<Str, u16> {
         self.uids += 1;
         let object = match op {
-            RepairOp::ReadLease { node } => return self.read_lease(node),
+            RepairOp::ReadLease { node } => {
+                self.checker.checks.count_if("S16 dead node", self.dead_since(node).is_some());
+                return self.read_lease(node);
+            }
             RepairOp::FindScaleUp { .. } => {
                 let scales = self.plan.workloads.as_ref().is_some_and(|all| all.has_autoscaler);
                 return Ok(if scales { "TriggeredScaleUp" } else { "" }.into());

@@ -39,6 +39,7 @@ fn play(
     let faults = plan.faults;
     let mut world = World::new(setup, plan, traced)?;
     world.run()?;
+    world.checker.checks.count_if("R3", setup.has_extender());
     if let Some(text) = world.replay_difference.get() {
         world.checker.report("R3", text.clone(), &[]);
     }
@@ -54,6 +55,7 @@ fn play(
         extender: world.extender.take().map(|model| model.counts).unwrap_or_default(),
         hash: world.hash(),
         trace: world.trace(),
+        checks: world.checker.checks,
         meetings: world.observer.meetings,
     })
 }

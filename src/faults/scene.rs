@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::history::History;
 use crate::api;
-use crate::model::{LabelSelector, Labels, PodKey, Str};
+use crate::model::{LabelSelector, Labels, PodKey, Quantity, Str};
 
 /// The nodes of a cluster and the pods on them, either in reality or as a process knows them.
 pub struct Scene<'a> {
@@ -267,26 +267,9 @@ pub fn is_up(pod: &api::Pod, nodes: &BTreeMap<PodKey, Arc<api::Node>>) -> bool {
         && node.is_some_and(|node| is_node_ready(node))
 }
 
-/// Returns the value of a quantity in thousandths, or 0 for None. It parses the text itself, so
-/// that the checker does not rely on the scheduler's arithmetic.
-pub fn milli(amount: Option<&crate::model::Quantity>) -> i64 {
-    let Some(text) = amount.map(ToString::to_string) else {
-        return 0;
-    };
-    let digits = text.trim_end_matches(|c: char| !c.is_ascii_digit());
-    let number: i64 = digits.parse().unwrap_or(0);
-    let factor = match &text[digits.len()..] {
-        "m" => 1,
-        "" => 1000,
-        "k" => 1_000_000,
-        "M" => 1_000_000_000,
-        "G" => 1_000_000_000_000,
-        "Ki" => 1000 << 10,
-        "Mi" => 1000 << 20,
-        "Gi" => 1000 << 30,
-        _ => 0,
-    };
-    number * factor
+/// Returns the value of a quantity in thousandths, or 0 for None.
+pub fn milli(amount: Option<&Quantity>) -> i64 {
+    amount.map_or(0, Quantity::milli_value)
 }
 
 fn ports(pod: &api::Pod) -> impl Iterator<Item = i32> {
@@ -347,7 +330,7 @@ mod tests {
     #[test]
     fn amounts_are_read() {
         let check = |text: &str, expected: i64| {
-            let amount = crate::model::Quantity::parse(text).unwrap();
+            let amount = Quantity::parse(text).unwrap();
             assert_eq!(milli(Some(&amount)), expected, "{text}");
         };
         check("250m", 250);

@@ -200,12 +200,15 @@ impl World<'_> {
             return;
         };
         host.stop(host.clock.read(now));
+        self.checker.restarts.note_end(seat);
         self.inject(Fault::Crash, || format!("process {seat} is asked to stop"));
         self.turn_by(seat, now);
     }
 
     /// Ends a process and discards all its state. Schedules its restart.
     pub(super) fn die(&mut self, seat: usize) {
+        self.check_stop(seat);
+        self.checker.restarts.note_end(seat);
         let wait = self.dice.others.millis(RESTART_MS.0, RESTART_MS.1);
         let now = self.now;
         let Some(place) = self.seats.get_mut(seat) else { return };
@@ -213,7 +216,7 @@ impl World<'_> {
             return;
         }
         self.observer.note_end_of_process(seat);
-        place.died = now;
+        place.ends.insert(place.incarnation, now);
         place.held = None;
         place.turn_at = None;
         self.streams.retain(|_, stream| stream.who.seat != seat);
@@ -254,6 +257,7 @@ impl World<'_> {
         };
         self.tell(|| format!("process {seat} goes on"));
         let now = self.now;
+        self.seats[seat].host.iter_mut().for_each(|host| host.skip_to(now));
         for what in held {
             self.push(now, what);
         }
@@ -277,6 +281,7 @@ impl World<'_> {
         };
         host.clock.set(now, permille, jump);
         if jumps {
+            host.skip_to(now);
             self.rival.clock_jumped = Some(now);
         }
         self.inject(Fault::Clock, || format!("process {seat} at {permille} ‰, jump {jump:?}"));

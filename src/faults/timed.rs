@@ -49,6 +49,7 @@ pub fn run(
     without.run_until(Instant(0).plus(ENDS))?;
     let mut beside = World::new(setup, plan(seed, scope, ALONE), traced)?;
     beside.run_until(Instant(0).plus(ENDS))?;
+    beside.checker.checks.count("T1");
     let delayed = || beside.checker.delays.broken_beside(&without.checker.delays);
     let broken = without.checker.broken.clone().or_else(|| beside.checker.broken.clone());
     Ok(RunOutcome {
@@ -56,6 +57,7 @@ pub fn run(
         injected: beside.injected,
         repair: RepairCounts::default(),
         meetings: Meetings::default(),
+        checks: beside.checker.checks.clone(),
         extender: BTreeMap::new(),
         broken: broken.or_else(delayed),
         hash: without.hash() + &beside.hash(),

@@ -125,6 +125,9 @@ impl Workloads {
         for number in 0..dice.range(2, 4) {
             let mut database = TestedDatabase::new(number, &mut dice);
             database.draw_hazard(&mut hazards);
+            if database.disk == Disk::Zonal && !has_zones(nodes) {
+                database.disk = Disk::Local;
+            }
             let is_created_later = database.disk != Disk::Local && dice.permille(200);
             if !is_created_later {
                 database.place(nodes, &mut free, &mut dice);
@@ -285,8 +288,8 @@ impl TestedDatabase {
         }
     }
 
-    /// Puts the members on random nodes, mostly of only one or two zones. Without enough room, the
-    /// database is created later.
+    /// Puts the members on random nodes, mostly of only one or two zones. Without zones, each goes
+    /// to the host with the fewest siblings. Without enough room, the database is created later.
     fn place(&mut self, nodes: &[api::Node], free: &mut FreeCpu, dice: &mut Dice) {
         let zones = *dice.pick(&[1, 2, 2, 4]).unwrap_or(&2);
         let zones: Vec<Str> = (0..zones).map(|zone| format!("zone-{zone}").into()).collect();
@@ -297,7 +300,10 @@ impl TestedDatabase {
             let (near, far): (Vec<_>, Vec<_>) = roomy.partition(|node| {
                 node.metadata.labels.get(ZONE).is_some_and(|zone| zones.contains(zone))
             });
-            let Some(node) = dice.pick(&near).or(far.first()) else {
+            let siblings = |node: &&&api::Node| self.nodes.iter().filter(|it| it == *node).count();
+            let other =
+                if has_zones(nodes) { far.first() } else { far.iter().min_by_key(siblings) };
+            let Some(node) = dice.pick(&near).or(other) else {
                 return self.nodes.clear();
             };
             take_room(free, &node.metadata.name, &self.template);
@@ -391,6 +397,20 @@ pub fn nodes(dice: &mut Dice) -> Vec<api::Node> {
     (0..count)
         .map(|number| new_node(&format!("node-{number}"), &format!("zone-{}", number % zones)))
         .collect()
+}
+
+/// Generates three to five nodes without zones, as in one server room.
+pub fn hosts(dice: &mut Dice) -> Vec<api::Node> {
+    let host = |number| {
+        let mut node = new_node(&format!("node-{number}"), "");
+        node.metadata.labels = [(HOST, &*node.metadata.name)].into_iter().collect();
+        node
+    };
+    (0..dice.range(3, 5)).map(host).collect()
+}
+
+pub fn has_zones(nodes: &[api::Node]) -> bool {
+    nodes.iter().any(|node| node.metadata.labels.contains_key(ZONE))
 }
 
 pub fn new_node(name: &str, zone: &str) -> api::Node {

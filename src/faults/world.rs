@@ -114,8 +114,8 @@ pub struct World<'a> {
 pub(super) struct Seat {
     pub host: Option<ProcessHost>,
     pub incarnation: u32,
-    /// When the last process died.
-    pub died: Instant,
+    /// When each earlier process has ended, by its incarnation.
+    pub ends: BTreeMap<u32, Instant>,
     /// The events that have arrived while the process is paused. None if it is not paused.
     pub held: Option<Vec<WorldEvent>>,
     /// When the process takes its next turn.
@@ -265,6 +265,10 @@ impl<'a> World<'a> {
     /// Counts a fault that has occurred, and adds it to the trace.
     pub(super) fn inject(&mut self, fault: Fault, text: impl FnOnce() -> String) {
         self.injected.count(fault);
+        // These faults are pods of others, against which a hold has to work.
+        if !matches!(fault, Fault::Rival | Fault::PodChurn | Fault::Tenant) {
+            self.checker.restarts.note_fault();
+        }
         self.tell(|| format!("FAULT {}: {}", fault.name(), text()));
     }
 
@@ -288,6 +292,7 @@ impl<'a> World<'a> {
         }
         self.tell(|| write.describe());
         self.checker.wrote(write, post, &self.history);
+        self.checker.check_restarts(write, &self.history, self.now);
         self.checker.delays.note(write, self.now);
         for replica in 0..self.replicas.len() {
             let lag = self.dice.network.micros(100, self.plan.lag_ms * 1000);
@@ -409,19 +414,13 @@ impl<'a> World<'a> {
         }
         let wake = host.clock.when(wake);
         let who = Who { seat, incarnation: host.incarnation };
-        self.checker.audited(seat, host.process.scheduler().audits());
         if let Some(mirror) = self.checker.mirrors.get_mut(&seat) {
             mirror.read_answers();
             delivered.into_iter().for_each(|kind| mirror.told(kind));
         }
-        self.checker.note_choices(seat, host.process.scheduler().cache());
-        // Do not check S27 for a process that is stopping: it still receives events, but its
-        // scheduler no longer runs to update its tables.
-        if self.stray_entry.is_none() && host.stops_since.is_none() {
-            self.stray_entry = stray_entry(host.process.scheduler(), own);
-        }
         let entered = (!self.healed && host.process.leads(own))
             .then(|| self.observer.after_turn(seat, host.process.scheduler(), &self.history));
+        self.check_turn(who, own);
         if !effects.is_empty() {
             self.pause_now(seat);
         }
@@ -443,6 +442,28 @@ impl<'a> World<'a> {
         self.turn_by(seat, wake);
     }
 
+    /// Checks the state of a scheduler after its turn. `own` is the time on its clock.
+    fn check_turn(&mut self, who: Who, own: Instant) {
+        let Some(host) = &self.seats[who.seat].host else { return };
+        let scheduler = host.process.scheduler();
+        self.checker.audited(who.seat, scheduler.audits());
+        self.checker.note_choices(who.seat, scheduler.cache());
+        // A process that is stopping still receives events, but its scheduler no longer runs.
+        if host.stops_since.is_some() {
+            return;
+        }
+        self.checker.checks.count("S27");
+        if self.stray_entry.is_none() {
+            self.stray_entry = stray_entry(scheduler, own);
+        }
+        let is_accepted =
+            |uid: &Str, node: &Str| self.extender.iter().all(|it| it.accepts(who, uid, node));
+        self.checker.check_choices(who.seat, scheduler.time_of(own), is_accepted, &self.history);
+        if host.process.leads(own) {
+            self.checker.note_competitors(who.seat, &self.history, self.now);
+        }
+    }
+
     /// Returns the host of a process, or None if that process has ended or was
     /// replaced by a restart.
     pub(super) fn host(&mut self, who: Who) -> Option<&mut ProcessHost> {
@@ -461,7 +482,7 @@ impl Seat {
         Self {
             host: None,
             incarnation: 0,
-            died: Instant(0),
+            ends: BTreeMap::new(),
             held: None,
             turn_at: None,
             pauses: None,

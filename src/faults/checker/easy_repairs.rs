@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use super::Broken;
 use super::repair::must_stay;
 use crate::api;
+use crate::faults::checks::CheckCounts;
 use crate::faults::controllers::required_zone;
 use crate::faults::history::History;
 use crate::faults::pods::{ZONE, is_placeholder};
@@ -22,6 +23,7 @@ pub fn unfinished_repair(
     workloads: &Workloads,
     history: &History,
     has_repair: bool,
+    checks: &mut CheckCounts,
 ) -> Option<Broken> {
     let broken = |invariant, text, name: &Str| {
         Some(Broken { invariant, text, about: vec![name.to_string()] })
@@ -64,7 +66,8 @@ pub fn unfinished_repair(
         return None;
     }
     let search = Search { workloads, history, scene };
-    let (member, how) = workloads.databases.iter().find_map(|set| search.easy_repair(set))?;
+    let (member, how) =
+        workloads.databases.iter().find_map(|set| search.easy_repair(set, checks))?;
     let name = &member.metadata.name;
     broken("L8", format!("{name} is not repaired, although it could go to {how}"), name)
 }
@@ -79,7 +82,11 @@ impl<'a> Search<'a> {
     /// Finds a member and a node to which it could go so that its database survives the loss of any
     /// zone. Returns the member and a description of the node, or None if the database needs no
     /// repair or has no easy one.
-    fn easy_repair(&self, database: &TestedDatabase) -> Option<(&'a api::Pod, String)> {
+    fn easy_repair(
+        &self,
+        database: &TestedDatabase,
+        checks: &mut CheckCounts,
+    ) -> Option<(&'a api::Pod, String)> {
         let members: Vec<&api::Pod> = self.history.siblings(&database.template).collect();
         let down = members.iter().filter(|pod| !is_up(pod, &self.history.nodes));
         let candidates: Vec<&api::Pod> = match down.collect::<Vec<_>>()[..] {
@@ -95,6 +102,7 @@ impl<'a> Search<'a> {
             _ => return None,
         };
 
+        checks.count_if("L8", !candidates.is_empty());
         candidates.into_iter().find_map(|member| {
             let others = members.iter().filter(|other| other.metadata.uid != member.metadata.uid);
             let others: Vec<_> = others.filter_map(|pod| node_of(self.history, pod)).collect();

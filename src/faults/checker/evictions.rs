@@ -17,6 +17,7 @@ impl Checker {
         uid: &Str,
         history: &History,
     ) {
+        self.checks.count("S14");
         let Some(mirror) = self.mirrors.get(&process) else { return };
         let Some(victim) = mirror.pods.get(key).filter(|pod| pod.metadata.uid == *uid) else {
             return self.report(
@@ -55,17 +56,13 @@ impl Checker {
         let has_room = |pod: &&api::Pod| {
             let mut placed = self.placed(process, &pod.metadata.uid, mirror, history);
             // The process may still reserve room on this node for a member that is moving away from
-            // it, or for a restarted member whose hold was denied. Add these members as doubtful
+            // it, or for a member whose hold was denied. Add these members as doubtful
             // pods, which the process is free to count on the node or not.
             let moves = history.moves.values().filter(|plan| plan.status.phase.is_active());
             let moving = moves.filter(|plan| plan.spec.from == *node);
             let members = moving.filter_map(|plan| mirror.pods.get(&plan.pod()));
             let away = members.filter(|member| member.spec.node_name != *node);
-            let restarting = mirror
-                .pods
-                .values()
-                .filter(|it| self.preemption.keeps_room(process, it, node, pod));
-            let away = away.chain(restarting);
+            let away = away.map(|pod| &**pod).chain(self.preemption.kept_from(process, node, pod));
             placed.extend(away.map(|pod| PodOnNode { pod, node, doubtful: true }));
             Scene { nodes: &mirror.nodes, placed }.surely_takes(pod, node)
         };
@@ -100,6 +97,9 @@ impl Checker {
         placed.retain(|other| *other.node != *name || other.pod.priority() >= pod.priority());
         let left = Scene { nodes: &mirror.nodes, placed };
         let refusal = left.refuses(pod, name).map(|(_, reason)| reason);
-        refusal.or_else(|| mirror.stores().hopeless(pod, node))
+        let stores = mirror.stores();
+        refusal
+            .or_else(|| stores.hopeless(pod, node))
+            .or_else(|| stores.ordered_elsewhere(pod, node))
     }
 }

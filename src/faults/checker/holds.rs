@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::Checker;
-use crate::api::Pod;
 use crate::api::hold::{HELD_NODE, HeldRoom, Purpose};
+use crate::api::{Object as _, Pod};
 use crate::cache::{Cache, PodState};
 use crate::faults::history::{History, StoredObject, StoredWrite};
 use crate::faults::mirror::Mirror;
@@ -18,7 +18,6 @@ use crate::model::{Instant, PodKey, Str};
 /// deletion got no answer may leave late.
 const ROUNDS_MAX: usize = 5;
 const ROUNDS_WITHIN: Duration = Duration::from_secs(25 * 60);
-const HOLDS_MAX: usize = 384;
 
 /// What the checker remembers about preemption, by process and by the uid of the pending pod.
 #[derive(Debug, Default)]
@@ -28,11 +27,11 @@ pub struct PreemptionRecord {
     nominated: BTreeSet<(usize, Str)>,
     /// When the first victim of each round of preemption was deleted.
     rounds: BTreeMap<(usize, Str), Vec<Instant>>,
-    /// The old node of each restarted member whose hold was denied, by the uid of its new pod.
-    denied_restarts: BTreeMap<Str, Str>,
-    /// For each process, the uids of the restarted members whose room it still reserved although
-    /// their hold was denied. The two lists are from before and after its last turn.
-    kept: BTreeMap<usize, [Vec<Str>; 2]>,
+    /// The holds that the API server has denied, by member and node. The member may have no pod.
+    denied: BTreeMap<(PodKey, Str), Pod>,
+    /// For each process, the pods for which it keeps room, with their nodes. The two lists are from
+    /// before and after its last turn.
+    promised: BTreeMap<usize, [Vec<(PodKey, Str)>; 2]>,
 }
 
 impl PreemptionRecord {
@@ -40,34 +39,43 @@ impl PreemptionRecord {
         self.nominated.insert((process, uid.clone()));
     }
 
-    /// Whether the process still keeps `pod` out of the room that the restarted `member` had on
-    /// `node`, although the API server denied the member's hold.
-    pub(super) fn keeps_room(&self, process: usize, member: &Pod, node: &Str, pod: &Pod) -> bool {
-        let mut kept = self.kept.get(&process).into_iter().flatten().flatten();
-        member.spec.node_name.is_empty()
-            && member.metadata.uid != pod.metadata.uid
-            && member.priority() >= pod.priority()
-            && self.denied_restarts.get(&member.metadata.uid) == Some(node)
-            && kept.any(|uid| *uid == member.metadata.uid)
+    /// The pods for which a process has kept room during its last turn, with their nodes.
+    pub(super) fn promised(&self, process: usize) -> impl Iterator<Item = &(PodKey, Str)> {
+        self.promised.get(&process).into_iter().flatten().flatten()
     }
 
-    /// Records the restarted members whose room the process still reserves although the API server
-    /// refused to create their hold pod. Only the cache of the process shows when such a
-    /// reservation ends.
-    fn note_kept(&mut self, process: usize, cache: &Cache) {
-        let kept = self.denied_restarts.iter().filter(|(uid, node)| {
-            let mut held = cache.snapshot.nominated_for(node);
-            cache.pod(uid).is_some_and(|member| held.any(|it| it.key == member.key))
+    /// The holds on `node` whose room the process still keeps from `pod`, although the API server
+    /// has denied them.
+    pub(super) fn kept_from(&self, process: usize, node: &Str, pod: &Pod) -> Vec<&Pod> {
+        let kept = self.denied.iter().filter(|(place, hold)| {
+            place.1 == *node
+                && place.0 != pod.key()
+                && hold.priority() >= pod.priority()
+                && self.promised(process).any(|promised| promised == *place)
         });
-        let [before, after] = self.kept.entry(process).or_default();
-        *before = std::mem::replace(after, kept.map(|(uid, _)| uid.clone()).collect());
+        kept.map(|(_, hold)| hold).collect()
+    }
+
+    /// Records for whom the process keeps room on these nodes. If a hold is denied or does not
+    /// exist yet, only the cache of the process shows that.
+    fn note_promised<'a>(
+        &mut self,
+        process: usize,
+        nodes: impl Iterator<Item = &'a PodKey>,
+        cache: &Cache,
+    ) {
+        let promised = nodes.flat_map(|node| {
+            cache.snapshot.nominated_for(&node.name).map(|pod| (pod.key.clone(), node.name.clone()))
+        });
+        let [before, after] = self.promised.entry(process).or_default();
+        *before = std::mem::replace(after, promised.collect());
     }
 
     /// Forgets the records of a restarted process, which knows nothing of earlier rounds
     /// of preemption.
     pub(super) fn restarts(&mut self, process: usize) {
         self.rounds.retain(|(other, _), _| *other != process);
-        self.kept.remove(&process);
+        self.promised.remove(&process);
     }
 }
 
@@ -84,16 +92,18 @@ impl Checker {
             });
         let [before, after] = self.chosen.entry(process).or_default();
         *before = std::mem::replace(after, chosen.collect());
-        self.preemption.note_kept(process, cache);
+        self.preemption.note_promised(process, mirror.nodes.keys(), cache);
+        self.forget_mended_flaws(process);
     }
 
-    /// Records that the API server has denied the hold of a restarting member. Quorate still keeps
-    /// its own pods out of that member's room.
-    pub(in crate::faults) fn note_denied_restart(&mut self, room: &HeldRoom, history: &History) {
-        if room.purpose == Purpose::Restart
-            && let Some(pod) = history.pods.get(&room.member)
-        {
-            self.preemption.denied_restarts.insert(pod.metadata.uid.clone(), room.node.clone());
+    /// Records that the API server has denied a hold. Quorate still keeps its own pods out of the
+    /// room of a member that restarts or has a new volume.
+    pub(in crate::faults) fn note_denied_hold(&mut self, hold: Pod) {
+        let Some(room) = HeldRoom::of(&hold) else { return };
+        self.restarts.note_refused_hold(&room.member);
+        self.orders.note_refused_hold(room.member.clone());
+        if matches!(room.purpose, Purpose::Restart | Purpose::Volume) {
+            self.preemption.denied.insert((room.member, room.node), hold);
         }
     }
 
@@ -130,6 +140,7 @@ impl Checker {
         if !self.preemption.nominated.remove(&id) {
             return;
         }
+        self.checks.count("S20");
         let rounds = self.preemption.rounds.entry(id).or_default();
         rounds.retain(|at| now.since(*at) < ROUNDS_WITHIN);
         rounds.push(now);
@@ -140,21 +151,15 @@ impl Checker {
         }
     }
 
-    pub(super) fn check_hold(&mut self, write: &StoredWrite, history: &History) {
+    pub(super) fn check_hold(&mut self, write: &StoredWrite) {
         let Some(StoredObject::Pod(hold)) = write.new.as_ref().filter(|_| is_hold(&write.key))
         else {
             return;
         };
-        let holds = history.pods.keys().filter(|key| is_hold(key)).count();
-
-        let wrong = if !hold.spec.node_name.is_empty() || hold.spec.scheduling_gates.is_empty() {
-            "may run".to_owned()
-        } else if holds > HOLDS_MAX {
-            format!("is one of {holds}")
-        } else {
-            return;
-        };
-        self.report("S21", format!("the hold {} {wrong}", write.key), &[&write.key.name]);
+        self.checks.count("S21");
+        if !hold.spec.node_name.is_empty() || hold.spec.scheduling_gates.is_empty() {
+            self.report("S21", format!("the hold {} may run", write.key), &[&write.key.name]);
+        }
     }
 }
 
@@ -163,29 +168,33 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
+    use crate::api::hold::{HELD_BECAUSE, HELD_FOR};
     use crate::snapshot::PodInfo;
     use crate::testing::pod;
 
     #[test]
-    fn a_denied_hold_excuses_an_eviction_only_while_its_process_keeps_the_room() {
-        let member = pod("db-0").uid("db-0").build();
-        let preemptor = pod("urgent").uid("urgent").build();
-        let node = Str::from("n1");
-        let mut record = PreemptionRecord::default();
-        record.denied_restarts.insert("db-0".into(), node.clone());
-        let mut cache = Cache::default();
-        cache.set_pod(&member);
-        cache.snapshot.nominate(Arc::new(PodInfo::new(&pod("db-0").uid("hold").build())), &node);
+    fn a_denied_hold_counts_while_its_process_keeps_the_room_even_before_the_member_has_a_pod() {
+        let room = [(HELD_FOR, "default/db-0"), (HELD_NODE, "n1"), (HELD_BECAUSE, "Restart")];
+        let mut hold = pod("hold").build();
+        hold.metadata.annotations.extend(room.map(|(key, value)| (key.into(), value.into())));
+        let mut checker = Checker::default();
+        checker.note_denied_hold(hold);
+        let mut record = checker.preemption;
 
-        record.note_kept(0, &cache);
-        assert!(record.keeps_room(0, &member, &node, &preemptor));
-        assert!(!record.keeps_room(1, &member, &node, &preemptor));
+        let preemptor = pod("urgent").uid("urgent").build();
+        let node = PodKey::new("", "n1");
+        let mut cache = Cache::default();
+        let stand_in = Arc::new(PodInfo::new(&pod("db-0").uid("hold").build()));
+        cache.snapshot.nominate(stand_in, &node.name);
+        record.note_promised(0, [&node].into_iter(), &cache);
+        assert_eq!(record.kept_from(0, &node.name, &preemptor).len(), 1);
+        assert_eq!(record.kept_from(1, &node.name, &preemptor).len(), 0);
 
         // The room still counts as kept during the turn in which the hold ends.
         cache.snapshot.withdraw_nomination("hold");
-        for expected in [true, false] {
-            record.note_kept(0, &cache);
-            assert_eq!(record.keeps_room(0, &member, &node, &preemptor), expected);
+        for expected in [1, 0] {
+            record.note_promised(0, [&node].into_iter(), &cache);
+            assert_eq!(record.kept_from(0, &node.name, &preemptor).len(), expected);
         }
     }
 }

@@ -1,6 +1,7 @@
 //! S23 and S24: holds, placeholders and anchors keep only room and nodes that their members need.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use super::Checker;
 use crate::api;
@@ -10,20 +11,24 @@ use crate::faults::history::{History, StoredObject, StoredWrite};
 use crate::faults::mirror::Mirror;
 use crate::faults::pods::{FOREIGN, OURS, is_placeholder};
 use crate::faults::scene::{ResourceSum, holds, is_ready};
-use crate::model::{PodKey, Str};
+use crate::model::{Instant, PodKey, Str};
 
 /// How often in a row a useless hold may be renewed. One renewal is allowed, because the hold may
 /// have become useless only a moment before.
 const RENEWALS_MAX: u32 = 1;
-/// How often in a row a hold may be renewed while its member has no pod, and no other member is
-/// down or leaving. This many renewals take about a minute in total.
-const RENEWALS_WITHOUT_MEMBER_MAX: u32 = 13;
+/// How long a hold awaits a pod that the StatefulSet could create.
+const SUCCEEDED_WITHIN: Duration = Duration::from_secs(30);
+/// The same for a hold from an earlier process, whose successor does not know the controller.
+const ADOPTED_WITHIN: Duration = Duration::from_secs(60);
+const NO_MEMBER: &str = "has no member";
 
 #[derive(Debug, Default)]
 pub struct OwnPodRecord {
-    /// For each process and hold: what is wrong with the hold, and how many times in a row the
-    /// process has renewed the hold despite that flaw.
-    renewals: BTreeMap<(usize, PodKey), (&'static str, u32)>,
+    /// For each process and hold: what is wrong with the hold, how many times in a row the process
+    /// has renewed the hold despite that flaw, and when it first did.
+    renewals: BTreeMap<(usize, PodKey), (&'static str, u32, Instant)>,
+    /// How many processes have started.
+    starts: u32,
     /// For each member, the nodes that all processes knew when it got its first placeholder.
     old_nodes: BTreeMap<Str, BTreeSet<Str>>,
     /// The names of deleted nodes. A node that returns under one of these names counts as new.
@@ -34,23 +39,49 @@ impl OwnPodRecord {
     /// Resets the counts of renewals, because a restarted process starts its time limits again.
     pub(super) fn restarts(&mut self, process: usize) {
         self.renewals.retain(|(other, _), _| *other != process);
+        self.starts += 1;
     }
 }
 
 impl Checker {
     /// S23: checks that a useless hold is not renewed too often. A process renews a hold every few
     /// seconds while the hold keeps room.
-    pub(super) fn check_renewal(&mut self, process: usize, key: &PodKey) {
+    pub(super) fn check_renewal(&mut self, process: usize, key: &PodKey, now: Instant) {
         let id = (process, key.clone());
         let earlier = self.own_pods.renewals.remove(&id);
-        let found = self.mirrors.get(&process).and_then(|it| flaw_of(it.pods.get(key)?, it));
-        let Some((flaw, most)) = found else { return };
+        let Some(mirror) = self.mirrors.get(&process) else { return };
+        let Some(hold) = mirror.pods.get(key) else { return };
+        let Some(flaw) = flaw_of(hold, mirror) else { return };
 
-        let count = 1 + earlier.filter(|(other, _)| *other == flaw).map_or(0, |(_, count)| count);
-        self.own_pods.renewals.insert(id, (flaw, count));
-        if count > most {
+        let earlier = earlier.filter(|(other, ..)| *other == flaw);
+        let (_, count, since) = earlier.unwrap_or((flaw, 0, now));
+        self.own_pods.renewals.insert(id, (flaw, count + 1, since));
+        self.checks.count("S23");
+        let is_overdue = flaw != NO_MEMBER || now.since(since) > self.time_without_member(hold);
+        if count >= RENEWALS_MAX && is_overdue {
             self.report("S23", format!("the hold {key} {flaw}"), &[&key.name]);
         }
+    }
+
+    /// Starts the time of a hold without a member again if a pod has come or gone down, which can
+    /// happen between two renewals.
+    pub(super) fn forget_mended_flaws(&mut self, process: usize) {
+        let Some(mirror) = self.mirrors.get(&process) else { return };
+        self.own_pods.renewals.retain(|(other, key), (flaw, ..)| {
+            let current = || flaw_of(mirror.pods.get(key)?, mirror);
+            *other != process || *flaw != NO_MEMBER || current() == Some(NO_MEMBER)
+        });
+    }
+
+    /// How long a hold may stay once all siblings of its missing member are ready. The StatefulSet
+    /// first waits for the `minReadySeconds` of lower ordinals.
+    fn time_without_member(&self, hold: &api::Pod) -> Duration {
+        let member = HeldRoom::of(hold).map(|room| room.member);
+        let mut databases = self.repair.workloads.iter().flat_map(|all| &all.databases);
+        let set = databases.find(|it| it.member_keys().skip(1).any(|key| Some(key) == member));
+        let min_ready = set.and_then(|it| it.stateful_set().spec.min_ready_seconds).unwrap_or(0);
+        let within = if self.own_pods.starts > 1 { ADOPTED_WITHIN } else { SUCCEEDED_WITHIN };
+        within + Duration::from_secs(u64::try_from(min_ready).unwrap_or(0))
     }
 
     /// S24: checks a newly created placeholder or anchor. Also records deleted nodes.
@@ -63,9 +94,11 @@ impl Checker {
             return;
         }
         let member = pod.metadata.annotations.get(MEMBER).cloned().unwrap_or_default();
+        let is_anchor = !pod.spec.node_name.is_empty();
+        self.checks.count(if is_anchor { "S24 anchor" } else { "S24 placeholder" });
         let OwnPodRecord { old_nodes, deleted_nodes, .. } = &mut self.own_pods;
 
-        let flaw = if pod.spec.node_name.is_empty() {
+        let flaw = if !is_anchor {
             let is_known =
                 |key: &&PodKey| self.mirrors.values().all(|it| it.nodes.contains_key(key));
             let nodes =
@@ -87,9 +120,8 @@ impl Checker {
 }
 
 /// Checks a hold that reserves room for the replacement of a pod. Returns what is wrong with the
-/// hold, and how many renewals in a row are tolerated despite that flaw. Returns None if no flaw is
-/// found, or if the hold is not for a replacement.
-fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<(&'static str, u32)> {
+/// hold. Returns None if no flaw is found, or if the hold is not for a replacement.
+fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<&'static str> {
     let room = HeldRoom::of(hold).filter(|room| !room.predecessor.is_empty())?;
     let offered = ResourceSum::of_node(mirror.nodes.get(&PodKey::new("", room.node.clone()))?);
     let pods = || mirror.pods.values().map(|pod| &**pod).filter(|pod| holds(pod));
@@ -100,7 +132,7 @@ fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<(&'static str, u32)> {
 
     if on_node().any(|pod| pod.metadata.uid == room.predecessor) {
         if invites_preemption(hold, &room.node, offered, mirror) {
-            return Some(("counts beside the old pod, and can get a pod preempted", RENEWALS_MAX));
+            return Some("counts beside the old pod, and can get a pod preempted");
         }
         let has_rival = pods().any(|pod| {
             let spec = &pod.spec;
@@ -110,7 +142,7 @@ fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<(&'static str, u32)> {
                 && pod.priority() == hold.priority()
         });
         let flaw = "counts beside the old pod, although no pod of its priority is pending";
-        return (!has_rival).then_some((flaw, RENEWALS_MAX));
+        return (!has_rival).then_some(flaw);
     }
     if room.purpose != Purpose::Restart {
         return None;
@@ -121,13 +153,13 @@ fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<(&'static str, u32)> {
         let is_awaited = |pod: &api::Pod| {
             pod.metadata.name.starts_with(set) && (!is_ready(pod) || is_leaving(pod))
         };
-        return (!pods().any(is_awaited)).then_some(("has no member", RENEWALS_WITHOUT_MEMBER_MAX));
+        return (!pods().any(is_awaited)).then_some(NO_MEMBER);
     };
     // The member may preempt pods of lower priority, and repair may displace pods of equal
     // priority. So only pods of higher priority are sure to stay.
     let staying = on_node().filter(|pod| !is_leaving(pod) && pod.priority() > member.priority());
     let taken = staying.map(ResourceSum::of_pod).fold(ResourceSum::of_pod(hold), ResourceSum::plus);
-    (!taken.fits(offered)).then_some(("keeps room in which its member does not fit", RENEWALS_MAX))
+    (!taken.fits(offered)).then_some("keeps room in which its member does not fit")
 }
 
 /// Whether a pod with the priority of the hold could gain room on the node by preempting. Every pod

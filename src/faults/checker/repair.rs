@@ -15,7 +15,7 @@ use crate::faults::outcome::RepairCounts;
 use crate::faults::pods::{ZONE, is_hold};
 use crate::faults::scene::{Scene, is_node_ready, is_ready, is_up};
 use crate::faults::workloads::{DO_NOT_EVICT, TestedDatabase, Workloads};
-use crate::model::{PodKey, Str};
+use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::{Op, RepairOp};
 
 /// How many moves may start for one member after the faults have ended.
@@ -60,15 +60,20 @@ type Verdict = Result<(), (&'static str, String)>;
 
 impl Checker {
     /// Checks a call of repair at the moment when a process decides on it.
-    pub(super) fn check_repair(&mut self, process: usize, op: &RepairOp) {
+    pub(super) fn check_repair(&mut self, process: usize, op: &RepairOp, now: Instant) {
         let Some(mirror) = self.mirrors.get(&process) else { return };
         let (key, verdict) = match op {
-            RepairOp::Evict { pod, uid, .. } => (pod.clone(), self.repair.evicts(mirror, pod, uid)),
+            RepairOp::Evict { pod, uid, .. } => {
+                self.checks.count("S17");
+                (pod.clone(), self.repair.evicts(mirror, pod, uid))
+            }
             RepairOp::CreateMove { object } if object.status.phase.is_active() => {
+                self.checks.count("S18");
                 self.repair.targets.insert(object.key(), object.spec.to.clone());
                 (object.pod(), self.repair.starts(mirror, object))
             }
-            RepairOp::RenewHold { pod, .. } => return self.check_renewal(process, pod),
+            RepairOp::RenewHold { pod, .. } => return self.check_renewal(process, pod, now),
+            RepairOp::CreateHold { .. } => return self.restarts.note_hold(op),
             RepairOp::FenceEviction { .. } => return self.repair.counts.fences += 1,
             _ => return,
         };
@@ -86,6 +91,10 @@ impl Checker {
     pub fn removes(&mut self, op: &Op, key: &PodKey, history: &History) {
         let is_move = matches!(op, Op::Repair(_));
         let removal = if is_move { Removal::Moved } else { Removal::Preempted };
+        let mut databases = self.repair.workloads.iter().flat_map(|all| &all.databases);
+        let is_member = databases.any(|database| database.member_keys().any(|it| it == *key));
+        self.checks.count_if("S15", is_member);
+        self.checks.count_if("S16 members", is_member && is_move);
         let verdict = self.repair.removes(removal, key, history);
         self.judge(key, verdict);
     }
@@ -97,6 +106,8 @@ impl Checker {
                     Some(StoredObject::Move(old)) => Some(old.status.phase),
                     _ => None,
                 };
+                let starts = new.status.phase.is_active() && !old.is_some_and(MovePhase::is_active);
+                self.checks.count_if("S19", starts && self.repair.is_healed);
                 let verdict = self.repair.stores(old, new);
                 self.judge(&new.pod(), verdict);
             }

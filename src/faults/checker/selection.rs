@@ -2,6 +2,7 @@
 
 use super::{Checker, Wanted};
 use crate::faults::claims;
+use crate::faults::disks::POOLED;
 use crate::faults::history::History;
 use crate::framework::Write;
 use crate::model::{PodKey, Str};
@@ -20,6 +21,8 @@ impl Checker {
         let Some(mirror) = self.mirrors.get(&sent.process) else { return };
         let claim = mirror.claims.get(key);
         let node = mirror.nodes.get(&PodKey::new("", node.clone()));
+        let class = claim.and_then(|claim| claim.spec.storage_class_name.as_deref());
+        self.checks.count_if("S13", class == Some(POOLED));
         if let (Some(claim), Some(node)) = (claim, node)
             && !mirror.stores().has_room(claim, node)
         {
@@ -33,12 +36,14 @@ impl Checker {
     /// node can still succeed. A binding that an earlier leader has decided but not sent is
     /// ignored: S6 checks that it is never sent.
     fn check_elsewhere(&mut self, process: usize, claim: &PodKey, node: &Str, history: &History) {
-        let mut elsewhere = self.posts.iter().filter(|post| {
+        let of_claim = self.posts.iter().filter(|post| {
             let pod = history.pods.get(&post.key);
-            post.node != *node
-                && (post.left || post.process == process)
-                && post.may_land(history)
-                && pod.is_some_and(|pod| claims::names(pod).any(|name| name == *claim))
+            pod.is_some_and(|pod| claims::names(pod).any(|name| name == *claim))
+        });
+        let mut of_claim = of_claim.peekable();
+        self.checks.count_if("S12", of_claim.peek().is_some());
+        let mut elsewhere = of_claim.filter(|post| {
+            post.node != *node && (post.left || post.process == process) && post.may_land(history)
         });
         if let Some(post) = elsewhere.next() {
             let text = format!(

@@ -46,7 +46,7 @@ struct VolumeOrder {
     /// on the node.
     was_full: bool,
     /// The uids of the pods that were bound to the node later, while the member still fitted beside
-    /// them. A hold does not keep such pods out.
+    /// them, or had no room without them either. A hold does not keep such pods out.
     harmless: BTreeSet<Str>,
 }
 
@@ -74,10 +74,9 @@ impl OrderRecord {
         can_hold && rival.priority() <= member.priority() && !self.late.contains(uid)
     }
 
-    /// Whether the member would not fit on the node for which its volume was ordered, even without
-    /// the pods for which Quorate is to blame. If so, Quorate ends the member's hold once the
-    /// volume exists, and other pods may take the remaining room.
-    fn is_lost_anyway(
+    /// Whether the member does not fit on the node for which its volume was ordered, even without
+    /// the pods that are ending and those for which Quorate is to blame.
+    fn has_no_room(
         &self,
         order: &VolumeOrder,
         member: &api::Pod,
@@ -85,7 +84,9 @@ impl OrderRecord {
         pods: &BTreeMap<PodKey, Arc<api::Pod>>,
     ) -> bool {
         let there = pods.values().filter(|pod| pod.spec.node_name == order.node && holds(pod));
-        let staying = there.filter(|pod| !self.is_avoidable(order, member, pod));
+        let staying = there.filter(|pod| {
+            pod.metadata.deletion_timestamp.is_none() && !self.is_avoidable(order, member, pod)
+        });
         let taken = staying.map(|pod| ResourceSum::of_pod(pod));
         let needed = taken.fold(ResourceSum::of_pod(member), ResourceSum::plus);
         let node = nodes.get(&PodKey::new("", order.node.clone()));
@@ -146,31 +147,16 @@ impl Checker {
             (Some(StoredObject::Pod(old)), Some(StoredObject::Pod(new)))
                 if old.spec.node_name != new.spec.node_name =>
             {
-                self.orders.open.values_mut().for_each(|order| order.note_arrival(new, history));
-            }
-            // Stop checking the volumes that were ordered for a deleted node. Quorate keeps a hold
-            // only for a limited time after its node is deleted.
-            (Some(StoredObject::Node(old)), None) => {
-                self.orders.open.retain(|_, order| order.node != old.metadata.name);
-                return;
+                let is_rival = new.spec.scheduler_name == FOREIGN;
+                self.checks.count_if("S25", is_rival && !self.orders.open.is_empty());
+                self.note_arrival(new, history);
             }
             _ => return,
         }
         let has_volume = |claim: &PodKey| {
             history.claims.get(claim).is_some_and(|claim| !claim.spec.volume_name.is_empty())
         };
-        let mut open = std::mem::take(&mut self.orders.open);
-        open.retain(|claim, order| {
-            order.pending_pod(history).is_some_and(|member| {
-                let is_lost = |nodes, pods| self.orders.is_lost_anyway(order, member, nodes, pods);
-                // Also test whether the node looks too full in the view of the process, which may
-                // still include a pod that has already left the node.
-                let known = self.mirrors.get(&order.process);
-                let seems_lost = known.is_some_and(|known| is_lost(&known.nodes, &known.pods));
-                !has_volume(claim) || !(is_lost(&history.nodes, &history.pods) || seems_lost)
-            })
-        });
-        self.orders.open = open;
+        self.orders.open.retain(|_, order| order.pending_pod(history).is_some());
 
         let mut fulfilled = self.orders.open.iter().filter(|(claim, _)| has_volume(claim));
         let found = fulfilled.find_map(|(_, order)| {
@@ -186,6 +172,26 @@ impl Checker {
             about.extend([&*pod.name, &*node]);
             self.report("S25", text, &about);
         }
+    }
+
+    /// Records the orders to which a pod that has just been bound does no harm.
+    fn note_arrival(&mut self, pod: &api::Pod, history: &History) {
+        let mut open = std::mem::take(&mut self.orders.open);
+        for order in open.values_mut().filter(|order| order.node == pod.spec.node_name) {
+            let node = history.nodes.get(&PodKey::new("", order.node.clone()));
+            let Some((node, member)) = node.zip(order.pending_pod(history)) else { continue };
+            let needed = history.scene().taken(&order.node).plus(ResourceSum::of_pod(member));
+            let had_no_room = |nodes, pods| self.orders.has_no_room(order, member, nodes, pods);
+            // The process may still see a pod that has left the node.
+            let known = self.mirrors.get(&order.process);
+            if needed.fits(ResourceSum::of_node(node))
+                || had_no_room(&history.nodes, &history.pods)
+                || known.is_some_and(|known| had_no_room(&known.nodes, &known.pods))
+            {
+                order.harmless.insert(pod.metadata.uid.clone());
+            }
+        }
+        self.orders.open = open;
     }
 
     fn order_for(&self, process: usize, claim: &PodKey, history: &History) -> Option<VolumeOrder> {
@@ -215,18 +221,6 @@ impl Checker {
 }
 
 impl VolumeOrder {
-    fn note_arrival(&mut self, pod: &api::Pod, history: &History) {
-        let node = history.nodes.get(&PodKey::new("", self.node.clone()));
-        if let Some((node, member)) = node.zip(self.pending_pod(history))
-            && pod.spec.node_name == self.node
-        {
-            let needed = history.scene().taken(&self.node).plus(ResourceSum::of_pod(member));
-            if needed.fits(ResourceSum::of_node(node)) {
-                self.harmless.insert(pod.metadata.uid.clone());
-            }
-        }
-    }
-
     fn pending_pod<'a>(&self, history: &'a History) -> Option<&'a api::Pod> {
         history.pods.get(&self.pod).map(|pod| &**pod).filter(|pod| {
             pod.metadata.uid == self.uid

@@ -13,9 +13,10 @@ impl Checker {
             return;
         }
         let Some(mirror) = self.mirrors.get(&process) else { return };
+        let is_other = |by: &Writer| matches!(by, Writer::Quorate(other) if *other != process);
+        self.checks.count_if("S7 succession", self.bound_by.values().any(is_other));
         let mut unknown = history.pods.iter().filter(|(key, pod)| {
-            let by = self.bound_by.get(&pod.metadata.uid);
-            let other = matches!(by, Some(Writer::Quorate(other)) if *other != process);
+            let other = self.bound_by.get(&pod.metadata.uid).is_some_and(is_other);
             let known =
                 mirror.pods.get(*key).filter(|known| known.metadata.uid == pod.metadata.uid);
             other && holds(pod) && known.is_none_or(|known| known.spec.node_name.is_empty())
@@ -31,6 +32,7 @@ impl Checker {
     /// No binding that this process has sent may still be able to succeed or have an unknown
     /// outcome.
     pub fn released(&mut self, process: usize, history: &History) {
+        self.checks.count("S7 release");
         let mut posts = self.posts.iter().filter(|post| post.process == process && post.left);
         let late = posts.find(|post| post.may_land(history));
         let late = late.map(|post| (post, "may still be carried out"));

@@ -63,6 +63,7 @@ impl World<'_> {
             return;
         }
         model.count("placements");
+        self.checker.checks.count("S26");
         let accepted = model.latest.get(&(who, uid.clone()));
         if !accepted.is_some_and(|nodes| nodes.contains(node)) {
             let text = format!("{pod} goes to {node}, but the extender has accepted {accepted:?}");

@@ -47,6 +47,11 @@ impl ExtenderModel {
         }
     }
 
+    /// Whether the last answer that a process has got about the pod `uid` accepts the node.
+    pub(super) fn accepts(&self, who: Who, uid: &Str, node: &Str) -> bool {
+        self.latest.get(&(who, uid.clone())).is_some_and(|nodes| nodes.contains(node))
+    }
+
     fn answer(&mut self, nodes: &[Str], is_healed: bool) -> ExtenderAnswer {
         let refused = self.dice.pick(&[0, 0, 300, 700, 1000]).filter(|_| !is_healed);
         let mut answer = ExtenderAnswer::default();

@@ -1,0 +1,268 @@
+//! S28: no member is placed unsafely while its process knows a safe node that has room, or that has
+//! just been cordoned.
+//!
+//! A node is unsafe if, with the member on it, the loss of the node or of its zone stops the
+//! database. The check judges the turn in which a process chooses the node. It blames the process
+//! only for what is certain: a node is unsafe by the members that surely are near it, and safe by
+//! all that may be.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use super::Checker;
+use crate::api::{self, Object as _};
+use crate::faults::claims;
+use crate::faults::history::{History, StoredObject, StoredWrite};
+use crate::faults::mirror::Mirror;
+use crate::faults::pods::{HOST, ZONE};
+use crate::faults::scene::{PodOnNode, Scene, is_node_ready, is_up};
+use crate::faults::workloads::{Disk, TestedDatabase, Workloads};
+use crate::model::{CORDONED, PodKey, Str, later};
+
+/// The shortest wait is three minutes. It counts from a time without fractions of a second.
+const WAIT_MIN: Duration = Duration::from_secs(3 * 60 - 1);
+
+#[derive(Debug, Default)]
+pub struct PlacementRecord {
+    /// For each database, when it first had a pending member, by the slowest clock. Members can
+    /// share a wait, so a wait may count from then.
+    first_pending: BTreeMap<Str, Timestamp>,
+    /// The nodes to which the pods of each name have been bound.
+    homes: BTreeMap<PodKey, BTreeSet<Str>>,
+}
+
+/// What a process knows when it chooses a node for a member.
+struct Choice<'a> {
+    workloads: &'a Workloads,
+    database: &'a TestedDatabase,
+    member: &'a api::Pod,
+    mirror: &'a Mirror,
+    /// All other pods that are on a node, or may be on their way to one.
+    placed: Vec<PodOnNode<'a>>,
+    /// The nodes that the process has chosen for its pending pods.
+    chosen: &'a [(PodKey, Str)],
+    /// The nodes on which the process keeps room for other pods.
+    promised: Vec<&'a (PodKey, Str)>,
+}
+
+impl PlacementRecord {
+    pub(super) fn note_write(&mut self, write: &StoredWrite) {
+        let pod = write.new.as_ref().and_then(StoredObject::pod);
+        if let Some(pod) = pod.filter(|pod| !pod.spec.node_name.is_empty()) {
+            self.homes.entry(write.key.clone()).or_default().insert(pod.spec.node_name.clone());
+        }
+    }
+}
+
+impl Checker {
+    /// Checks the nodes that a process has chosen in its last turn. `date` is on its own clock.
+    /// `is_accepted` says whether an extender allows a node for the pod with this uid.
+    pub fn check_choices(
+        &mut self,
+        process: usize,
+        date: Timestamp,
+        is_accepted: impl Fn(&Str, &Str) -> bool,
+        history: &History,
+    ) {
+        let Some(workloads) = self.repair.workloads.clone() else { return };
+        let Some(mirror) = self.mirrors.get(&process) else { return };
+        for pod in mirror.pods.values().filter(|pod| pod.spec.node_name.is_empty()) {
+            if let Some(database) = workloads.database_of(pod) {
+                let since = pod.metadata.creation_timestamp.map_or(date, |time| time.min(date));
+                let first = self.placements.first_pending.entry(database.name.clone());
+                first.and_modify(|first| *first = since.min(*first)).or_insert(since);
+            }
+        }
+
+        let Some([before, after]) = self.chosen.get(&process) else { return };
+        let new: Vec<_> = after.iter().filter(|choice| !before.contains(choice)).cloned().collect();
+        for (key, node) in new {
+            let Some(choice) = self.choice(process, &key, &workloads, history) else { continue };
+            let uid = &choice.member.metadata.uid;
+            let nodes = choice.mirror.nodes.values().map(|node| &**node);
+            let nodes = nodes.filter(|node| is_accepted(uid, &node.metadata.name));
+            let (safe, risky): (Vec<_>, Vec<_>) = nodes.partition(|node| choice.is_safe(node));
+            let open = safe.iter().find(|node| choice.has_room(node));
+            let cordoned = safe.iter().find(|node| choice.has_room_after_drain(node));
+            let cordoned = cordoned.filter(|_| self.must_wait(&choice, date));
+
+            let has_choice = open.is_some() && risky.iter().any(|node| choice.is_unsafe(node));
+            let better = open.map(|node| format!("{} has room", node.metadata.name));
+            let better = better.or(cordoned.map(|it| format!("{} is cordoned", it.metadata.name)));
+            let is_unsafe = choice.node(&node).is_some_and(|node| choice.is_unsafe(node));
+            let mut about: Vec<Str> = choice.database.member_keys().map(|key| key.name).collect();
+            about.extend(open.or(cordoned).map(|node| node.metadata.name.clone()));
+
+            self.checks.count_if("S28 room", has_choice);
+            if let Some(better) = better.filter(|_| is_unsafe) {
+                let text = format!("{key} goes to the unsafe {node}, although the safe {better}");
+                self.report("S28", text, &Vec::from_iter(about.iter().map(|name| &**name)));
+            }
+        }
+    }
+
+    /// Counts a member that announces a wait while it has to wait for a cordoned node. Such a
+    /// member is not placed, so `check_choices` does not see it.
+    pub(super) fn count_wait(&mut self, process: usize, key: &PodKey, history: &History) {
+        let Some(workloads) = self.repair.workloads.clone() else { return };
+        let waits = self.choice(process, key, &workloads, history).is_some_and(|choice| {
+            let nodes = || choice.mirror.nodes.values();
+            let created = choice.member.metadata.creation_timestamp;
+            created.is_some_and(|created| self.must_wait(&choice, created))
+                && nodes().any(|node| choice.is_safe(node) && choice.has_room_after_drain(node))
+                && nodes().any(|node| choice.is_unsafe(node) && choice.has_room(node))
+        });
+        self.checks.count_if("S28 cordon", waits);
+    }
+
+    /// None if the pod is no member, or if a volume that is already ordered decides its node.
+    fn choice<'a>(
+        &'a self,
+        process: usize,
+        key: &PodKey,
+        workloads: &'a Workloads,
+        history: &History,
+    ) -> Option<Choice<'a>> {
+        let mirror = self.mirrors.get(&process)?;
+        let member = mirror.pods.get(key)?;
+        let database = workloads.database_of(member)?;
+        let mut nodes = mirror.nodes.values();
+        if nodes.any(|node| mirror.stores().ordered_elsewhere(member, node).is_some()) {
+            return None;
+        }
+        let promised = self.preemption.promised(process).filter(|(other, _)| other != key);
+        Some(Choice {
+            workloads,
+            database,
+            member,
+            mirror,
+            placed: self.placed(process, &member.metadata.uid, mirror, history),
+            chosen: &self.chosen.get(&process)?[1],
+            promised: promised.collect(),
+        })
+    }
+
+    /// Whether the member has to wait for a safe node. It does not if its wait may be over, if its
+    /// database needs it, or if it may only be restarting: a node on which it has run is open.
+    fn must_wait(&self, choice: &Choice<'_>, date: Timestamp) -> bool {
+        let first = self.placements.first_pending.get(&choice.database.name);
+        let homes = self.placements.homes.get(&choice.member.key()).into_iter().flatten();
+        let mut homes = homes.filter_map(|name| choice.node(name));
+        first.is_some_and(|first| date < later(*first, WAIT_MIN))
+            && !choice.is_needed()
+            && homes.all(|node| node.spec.unschedulable)
+    }
+}
+
+impl Choice<'_> {
+    fn node(&self, name: &Str) -> Option<&api::Node> {
+        self.mirror.nodes.get(&PodKey::new("", name.clone())).map(|node| &**node)
+    }
+
+    fn is_unsafe(&self, node: &api::Node) -> bool {
+        self.is_fatal(node, |sibling| {
+            let key = sibling.key();
+            let staying = self.placed.iter().filter(|placed| {
+                placed.pod.key() == key
+                    && placed.pod.metadata.deletion_timestamp.is_none()
+                    && (!placed.doubtful
+                        || self.chosen.contains(&(key.clone(), placed.node.clone())))
+            });
+            staying.filter_map(|placed| self.node(placed.node)).collect()
+        })
+    }
+
+    fn is_safe(&self, node: &api::Node) -> bool {
+        !self.is_fatal(node, |sibling| {
+            let key = sibling.key();
+            let placed = self.placed.iter().filter(|placed| placed.pod.key() == key);
+            let promised = self.promised.iter().filter(|(other, _)| *other == key);
+            let names = placed.map(|placed| placed.node).chain(promised.map(|(_, node)| node));
+            let mut places: Vec<_> = names.filter_map(|name| self.node(name)).collect();
+
+            // A volume that only some nodes reach takes its member back to one of them.
+            let stores = self.mirror.stores();
+            let reaching = self.mirror.nodes.values().map(|node| &**node).filter(|node| {
+                stores.hopeless(sibling, node).or(stores.ordered_elsewhere(sibling, node)).is_none()
+            });
+            let reaching: Vec<_> = reaching.collect();
+            if reaching.len() < self.mirror.nodes.len() {
+                places.extend(reaching);
+            }
+            places
+        })
+    }
+
+    /// Whether the loss of `node` or of its zone would stop the database, with the member there and
+    /// each sibling at its `places`. Hosts or zones are left out if the cluster has too few of them
+    /// for any safe placement.
+    fn is_fatal<'a>(
+        &'a self,
+        node: &api::Node,
+        places: impl Fn(&api::Pod) -> Vec<&'a api::Node>,
+    ) -> bool {
+        let TestedDatabase { size, needed, .. } = *self.database;
+        let siblings = (0..size).map(|ordinal| self.database.member(ordinal));
+        let siblings = siblings.filter(|other| other.metadata.name != self.member.metadata.name);
+        let places: Vec<_> = siblings.map(|sibling| places(&sibling)).collect();
+
+        [ZONE, HOST].into_iter().any(|level| {
+            let domains = self.mirror.nodes.values().map(|node| node.metadata.labels.get(level));
+            let domains: BTreeSet<Option<&Str>> = domains.collect();
+            let is_near = |other: &&api::Node| {
+                other.metadata.labels.get(level) == node.metadata.labels.get(level)
+            };
+            let lost = 1 + places.iter().filter(|nodes| nodes.iter().any(is_near)).count();
+            !domains.contains(&None)
+                && domains.len() * (size - needed) >= size
+                && size - lost < needed
+        })
+    }
+
+    /// Whether the member fits on the node, even if all pods come that may be on their way there.
+    fn has_room(&self, node: &api::Node) -> bool {
+        let name = &node.metadata.name;
+        let nodes = [(node.key(), Arc::new(node.clone()))].into();
+        let placed = self.placed.iter().map(|placed| PodOnNode { doubtful: false, ..*placed });
+        is_node_ready(node)
+            && self.promised.iter().all(|(_, held)| held != name)
+            && self.mirror.stores().hopeless(self.member, node).is_none()
+            && Scene { nodes: &nodes, placed: placed.collect() }
+                .refuses(self.member, name)
+                .is_none()
+    }
+
+    /// Whether only a cordon keeps the member from the node. All members must have left it: the
+    /// wait could block a drain that still has to evict one.
+    fn has_room_after_drain(&self, node: &api::Node) -> bool {
+        let stays = |placed: &PodOnNode<'_>| {
+            *placed.node == node.metadata.name
+                && placed.pod.metadata.deletion_timestamp.is_none()
+                && self.workloads.database_of(placed.pod).is_some()
+        };
+        let mut open = node.clone();
+        open.spec.unschedulable = false;
+        open.spec.taints.retain(|taint| taint.key != CORDONED);
+        node.spec.unschedulable && !self.placed.iter().any(stays) && self.has_room(&open)
+    }
+
+    /// Whether the database may have data, and too few of the other members are up.
+    fn is_needed(&self) -> bool {
+        let Mirror { pods, nodes, .. } = self.mirror;
+        let members = self.database.member_keys().filter_map(|key| pods.get(&key));
+        let up = members.filter(|pod| is_up(pod, nodes)).count();
+        let has_volume = |ordinal| {
+            claims::names(&self.database.member(ordinal))
+                .filter_map(|key| self.mirror.claims.get(&key))
+                .any(|claim| !claim.spec.volume_name.is_empty())
+        };
+        // Without claims, or after the loss of a node, nothing shows that a database is new.
+        let may_have_data = self.database.disk == Disk::EmptyDir
+            || !nodes.values().all(|node| is_node_ready(node))
+            || (0..self.database.size).any(has_volume);
+        may_have_data && up < self.database.needed
+    }
+}
