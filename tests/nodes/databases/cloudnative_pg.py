@@ -1,6 +1,7 @@
 """PostgreSQL with the operator CloudNativePG."""
 
 import json
+from dataclasses import dataclass
 
 import kube
 from checks import wait_until
@@ -12,15 +13,22 @@ OPERATOR = "cnpg-system"
 CLUSTERS = f"/apis/postgresql.cnpg.io/v1/namespaces/{kube.NAMESPACE}/clusters"
 
 
+@dataclass(kw_only=True)
 class CloudNativePg(PostgreSql):
+    # Whether a commit waits for a replica, if the database should have one.
+    is_synchronous: bool = False
+
     def objects(self) -> list[Json]:
+        settings: Json = {"pg_hba": ["host all all all trust"]}
+        if self.is_synchronous and self.size > 1:
+            settings["synchronous"] = {"method": "any", "number": 1, "dataDurability": "required"}
         spec = {
             "instances": self.size,
             "schedulerName": self.scheduler,
             "imageName": "test.invalid/postgresql:15",
             "storage": {"size": "1Gi", "storageClass": self.storage},
             "resources": {"requests": {"cpu": self.cpu}},
-            "postgresql": {"pg_hba": ["host all all all trust"]},
+            "postgresql": settings,
         }
         # The client has no kube-proxy. This Service selects the same pod as the operator's NAME-rw.
         selector = {"cnpg.io/cluster": self.name, "cnpg.io/instanceRole": "primary"}

@@ -127,15 +127,7 @@ def helm_install_in_full_zones() -> None:
     members = orders.stateful_set([server])
     members["spec"]["podManagementPolicy"] = "OrderedReady"
 
-    chart = kube.STATE / "orders"
-    (chart / "templates").mkdir(parents=True)
-    (chart / "Chart.yaml").write_text("apiVersion: v2\nname: orders\nversion: 1.0.0\n")
-    for each in (orders.service(), members):
-        (chart / f"templates/{each['kind']}.yaml").write_text(json.dumps(each, indent=2))
-    started = time.monotonic()
-    kube.run("helm", "install", "orders", chart, "--namespace", kube.NAMESPACE, "--wait")
-    seconds = time.monotonic() - started
-
+    seconds = helm_install(orders.name, [orders.service(), members])
     expect(seconds >= WAIT_SECONDS, f"Helm has succeeded after one wait, in {seconds:.0f} s")
     expect({pod.node for pod in orders.members()} == {"a1", "a2"}, "orders uses both free hosts")
     Client(orders.wait()).expect_no_loss()
@@ -143,6 +135,32 @@ def helm_install_in_full_zones() -> None:
     leader = wait_until("Quorate has a leader", quorate.leader)
     at_risk = f'quorate_groups_hanging_on_one_domain{{level="{kube.ZONE}"}} 1'
     wait_until("the metric of the alert shows it", lambda: at_risk in quorate.metrics(leader))
+
+
+@drill
+def helm_install_beside_cordon() -> None:
+    """A new member that can safely share a host stops waiting for a cordoned one in time."""
+    nodes.start("a1", "a2", "a3")
+    kube.kubectl("cordon", "a3")
+    quorate.install(quorate.PAUSE_IMAGE)
+    accounts = Patroni("accounts")
+
+    seconds = helm_install(accounts.name, accounts.objects())
+    expect(seconds >= WAIT_SECONDS, f"Helm has succeeded after one wait, in {seconds:.0f} s")
+    expect({pod.node for pod in accounts.members()} == {"a1", "a2"}, "accounts uses both hosts")
+    Client(accounts.wait()).expect_no_loss()
+
+
+def helm_install(name: str, objects: list[kube.Json]) -> float:
+    """Returns the seconds that Helm has waited. It gives up after 5 minutes."""
+    chart = kube.STATE / name
+    (chart / "templates").mkdir(parents=True)
+    (chart / "Chart.yaml").write_text(f"apiVersion: v2\nname: {name}\nversion: 1.0.0\n")
+    for each in objects:
+        (chart / f"templates/{each['kind']}.yaml").write_text(json.dumps(each, indent=2))
+    started = time.monotonic()
+    kube.run("helm", "install", name, chart, "--namespace", kube.NAMESPACE, "--wait")
+    return time.monotonic() - started
 
 
 def start_cluster() -> None:
