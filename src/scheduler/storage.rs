@@ -1,4 +1,4 @@
-//! Follows the changes of claims and volumes, Quorate's own too, and retries the pods that they help.
+//! Follows the changes of claims and volumes, Quorate's own too, and retries the pods they help.
 
 use std::time::Duration;
 

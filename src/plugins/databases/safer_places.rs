@@ -41,8 +41,7 @@ pub(super) fn safer_places(
         |limits: &DomainLimits| usable.iter().filter(|other| limits.prefer(*other, node)).collect();
     let mut nodes: NodeSet = safer(&limits);
 
-    let cordoned = cordoned_free_hosts(&crowded, node, &usable, view).into_iter();
-    let cordoned: NodeSet = cordoned.filter(|other| !limits.prefer(node, *other)).collect();
+    let cordoned = cordoned_free_hosts(&crowded, node, &usable, &limits, view);
 
     let mut zones = helpful_zones(pod, view, &crowded, node, &usable);
 
@@ -82,18 +81,15 @@ pub(super) fn safer_places(
         protecting = growth.in_growing_zones(&nodes);
     }
 
-    let is_fatal_host = crowded.iter().any(|group| group.fills_host(node, group.units.tolerance));
-    let can_share = !is_fatal_host
-        && !crowded.iter().any(|group| group.membership.definition.rule_is_guess)
-        && !may_stay_on(node, pod, view);
+    let can_share = !cordoned.is_empty() && can_share_host(&crowded, node, pod, view);
     let spare_hosts = cordoned.iter().filter(|it| can_share && !protecting.contains(*it)).collect();
     nodes.union_with(&cordoned);
     protecting.union_with(&cordoned);
 
+    let is_fatal_host = crowded.iter().any(|group| group.fills_host(node, group.units.tolerance));
     let lost_hosts = if is_fatal_host { lost_hosts(pod, view) } else { Vec::new() };
     let new_host = is_fatal_host && growth.may_add_host();
-    let other_zone =
-        crowded.iter().any(|group| group.lacks_zone(node)) && growth.may_find_other_zone();
+    let other_zone = crowded.iter().any(|it| it.lacks_zone(node)) && growth.may_find_other_zone();
     let has_new_node = !zones.is_empty() || !lost_hosts.is_empty() || new_host || other_zone;
     (!nodes.is_empty() || has_new_node).then_some(SaferPlaces {
         nodes,
@@ -150,23 +146,32 @@ fn cordoned_free_hosts(
     groups: &[Others<'_>],
     node: NodeIndex,
     usable: &NodeSet,
+    limits: &DomainLimits,
     view: &View<'_>,
-) -> Vec<NodeIndex> {
+) -> NodeSet {
     let has_member = |node| groups.iter().any(|group| group.fills_host(node, 1));
     if !has_member(node) {
-        return Vec::new();
+        return NodeSet::default();
     }
     let returns = |node: &NodeIndex| {
         let info = view.nodes().info(*node);
         (info.is_cordoned() || view.cordons().contains(*node))
             && !info.taints.iter().any(Taint::is_leaving)
     };
-    usable.iter().filter(returns).filter(|node| !has_member(*node)).collect()
+    usable
+        .iter()
+        .filter(returns)
+        .filter(|it| !has_member(*it) && !limits.prefer(node, *it))
+        .collect()
 }
 
-/// Whether its volumes may keep the pod on `node` for good: no other node would reach a new one, or
-/// one is a `hostPath`, which every node can use although only one has its data.
-fn may_stay_on(node: NodeIndex, pod: &PodInfo, view: &View<'_>) -> bool {
+/// Whether the groups are known to survive the loss of `node` with the pod on it, and the pod can
+/// leave later. It cannot if no other node would reach a new volume, or if a volume is a
+/// `hostPath`, which every node can use although only one has its data.
+fn can_share_host(groups: &[Others<'_>], node: NodeIndex, pod: &PodInfo, view: &View<'_>) -> bool {
+    let survives = |group: &Others<'_>| {
+        !group.membership.definition.rule_is_guess && !group.fills_host(node, group.units.tolerance)
+    };
     let volumes = &view.snapshot().volumes;
     let mut alike = volumes.claims_of(pod).flatten().filter_map(|claim| {
         volumes.volume(&claim.volume).or_else(|| volumes.example_of(&claim.class))
@@ -175,7 +180,9 @@ fn may_stay_on(node: NodeIndex, pod: &PodInfo, view: &View<'_>) -> bool {
         let column = view.topology(&key);
         column.domain(node).is_none_or(|domain| column.nodes(domain).len() == 1)
     };
-    alike.any(|volume| volume.is_host_path) || pinning_labels(pod, view).any(is_alone)
+    groups.iter().all(survives)
+        && !alike.any(|volume| volume.is_host_path)
+        && !pinning_labels(pod, view).any(is_alone)
 }
 
 /// The nodes that share no domain with a member of these groups.
