@@ -17,7 +17,7 @@ use crate::api::{self, Object as _};
 use crate::faults::claims;
 use crate::faults::history::{History, StoredObject, StoredWrite};
 use crate::faults::mirror::Mirror;
-use crate::faults::pods::{HOST, ZONE};
+use crate::faults::pods::{HOST, ZONE, is_hold};
 use crate::faults::scene::{PodOnNode, Scene, is_node_ready, is_up};
 use crate::faults::workloads::{Disk, TestedDatabase, Workloads};
 use crate::model::{CORDONED, PodKey, Str, later};
@@ -226,13 +226,23 @@ impl Choice<'_> {
     fn has_room(&self, node: &api::Node) -> bool {
         let name = &node.metadata.name;
         let nodes = [(node.key(), Arc::new(node.clone()))].into();
-        let placed = self.placed.iter().map(|placed| PodOnNode { doubtful: false, ..*placed });
+        // Count each pod once: a hold stands for its member, whether that has a pod or not.
+        let there = self.placed.iter().filter(|placed| placed.node == name);
+        let mut pods: BTreeMap<PodKey, &api::Pod> =
+            there.map(|it| (it.pod.key(), it.pod)).collect();
+        pods.retain(|key, _| !is_hold(key));
+        for (key, _) in self.promised.iter().filter(|(_, held)| held == name) {
+            let mut databases = self.workloads.databases.iter();
+            let database = databases.find(|it| it.member_keys().any(|member| member == *key));
+            let known = self.mirror.pods.get(key).map(|pod| &**pod);
+            let Some(pod) = known.or(database.map(|it| &it.template)) else { return false };
+            pods.insert(key.clone(), pod);
+        }
+        let placed = pods.into_values().map(|pod| PodOnNode { pod, node: name, doubtful: false });
+        let scene = Scene { nodes: &nodes, placed: placed.collect() };
         is_node_ready(node)
-            && self.promised.iter().all(|(_, held)| held != name)
             && self.mirror.stores().hopeless(self.member, node).is_none()
-            && Scene { nodes: &nodes, placed: placed.collect() }
-                .refuses(self.member, name)
-                .is_none()
+            && scene.refuses(self.member, name).is_none()
     }
 
     /// Whether only a cordon keeps the member from the node. All members must have left it: the
