@@ -65,7 +65,7 @@ pub struct PresetRemedy {
     pub promoted_by: Vec<Str>,
     /// Whether the operator creates no missing pod while another pod of the database is pending.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) awaits_pending_pods: bool,
+    pub awaits_pending_pods: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub budget: Option<OwnedBudget>,
     #[serde(skip_serializing_if = "Option::is_none")]
