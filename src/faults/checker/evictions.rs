@@ -98,8 +98,10 @@ impl Checker {
         let left = Scene { nodes: &mirror.nodes, placed };
         let refusal = left.refuses(pod, name).map(|(_, reason)| reason);
         let stores = mirror.stores();
+        // No volume is created for a node that is deleted, so such an order does not tie the pod.
+        let is_tied = mirror.nodes.values().any(|it| stores.ordered_elsewhere(pod, it).is_none());
         refusal
             .or_else(|| stores.hopeless(pod, node))
-            .or_else(|| stores.ordered_elsewhere(pod, node))
+            .or_else(|| stores.ordered_elsewhere(pod, node).filter(|_| is_tied))
     }
 }
