@@ -17,7 +17,7 @@ use crate::plugins::FatalPlaces;
 use crate::queue::QueuedPod;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::Command;
-use crate::waiting::{Delay, Obstacle, Question, Wait, how_to_end};
+use crate::waiting::{Delay, Obstacle, Question, Wait};
 
 impl Scheduler {
     /// Returns true if it requeues a member to wait or preempt for a node safer than `decision`.
@@ -72,7 +72,7 @@ impl Scheduler {
             "waiting until {} for {}, which is safer for its database. To end the wait, {}.",
             wait.record.until,
             wait.room.describe(pod, &view),
-            how_to_end(pod, &view),
+            wait.how_to_end(pod, &view),
         );
         let safer = wait.room.all_nodes();
         let mut nodes = framework.safest(pod, &view, &safer);

@@ -20,12 +20,13 @@ mod words;
 use jiff::Timestamp;
 
 pub(crate) use self::landing::{Landing, TieBreaker};
+use self::need::Ahead;
 pub(crate) use self::need::{is_needed, may_have_run, new_until};
 pub(crate) use self::room::{Obstacle, Room, closed_nodes, is_about_to_open, without_new_claims};
 use self::rule::Facts;
 pub(crate) use self::rule::{LONG_WAIT, SHORT_WAIT};
 use self::start::Start;
-pub(crate) use self::words::{how_to_end, in_words};
+pub(crate) use self::words::in_words;
 use crate::api::wait::{NodeRefusal, WaitRecord};
 use crate::framework::Framework;
 use crate::model::{CLOSED_KEY, Str};
@@ -72,6 +73,10 @@ pub(crate) struct Wait {
     pub room: Room,
     /// The less safe node that the member takes if the wait ends without a better one.
     pub instead: NodeIndex,
+    /// The member lacks writes of a sibling that restarts, and lets that sibling return first.
+    pub is_behind: bool,
+    /// That sibling may need the room on `instead`, so the member must not hold it.
+    pub yields_room: bool,
     /// When to decide again, because the passing of time alone can change the answer.
     pub next_look: Timestamp,
 }
@@ -94,7 +99,8 @@ impl<'a> Question<'a> {
     /// fits now. None if no other place would be safer.
     pub(crate) fn decide(&self, node: NodeIndex) -> Option<Delay> {
         let Self { framework, view, pod, .. } = *self;
-        let expected = need::places_ahead(pod, node, view, self.domains).map(|it| view.with(it));
+        let ahead = Ahead::of(self, node);
+        let expected = ahead.as_ref().map(|ahead| view.with(ahead.overlay.clone()));
         let expected = expected.as_ref().unwrap_or(view);
         let (plugin, safer) = framework.safer_places(pod, expected, node, &closed_nodes(view))?;
 
@@ -102,12 +108,16 @@ impl<'a> Question<'a> {
         let from = self.left_node();
         let start = Start::of(self, from.is_some());
         let room = Room::of(self, node, &safer, &start);
+        // A node that has just been lost takes pods until it gets its taint, but runs none.
+        let is_up = !view.nodes().info(node).unready;
+        // Its own host may return first. The member then waits if the primary fits there too.
+        let gives_way = ahead.is_some() && framework.fits(pod, expected, node);
         let facts = Facts {
             created: start.created,
             since: start.since,
             patience: safer.stated_patience(),
-            needed_from: need::needed_from(pod, view, self.domains),
-            only_restarts: self.only_restarts(from, &room),
+            needed_from: is_up.then(|| need::needed_from(pod, view, self.domains)).flatten(),
+            only_restarts: !gives_way && self.only_restarts(from, &room),
             has_safer_domain: !room.is_empty(),
             room_expected_until: room.expected_until,
         };
@@ -128,6 +138,8 @@ impl<'a> Question<'a> {
             },
             room,
             instead: node,
+            is_behind: ahead.is_some(),
+            yields_room: ahead.is_some_and(|ahead| ahead.needs_room),
             next_look: need::next_end_of_startup(pod, view).map_or(until, |end| end.min(until)),
         });
         let preempts_on = if now < preempts_until { safer.nodes } else { NodeSet::default() };

@@ -1,10 +1,9 @@
 //! Whether a database has data, and whether it can do without a pending member.
 
-use std::sync::Arc;
-
 use jiff::Timestamp;
 
 use super::rule::{LONG_WAIT, SHORT_WAIT};
+use super::{Question, closed_nodes};
 use crate::groups::{Primary, Restart};
 use crate::model::{CORDONED, PodKey, Str, later};
 use crate::placement::{DownReason, FailureDomains, GroupStanding, Health, State};
@@ -62,25 +61,34 @@ pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains
     })
 }
 
-/// Puts the siblings that a waiting member lets return first where they will be: on the node that
-/// is held for them, or else on `node`. Between two pods, the primary's host would look free.
-pub(super) fn places_ahead(
-    pod: &PodInfo,
-    node: NodeIndex,
-    view: &View<'_>,
-    domains: &FailureDomains,
-) -> Option<Overlay> {
-    pod.template.wait.as_ref()?;
-    let Returning { names, mut overlay } =
-        returning_ahead(pod, &view.with_nominated(pod), domains)?;
-    overlay.added.iter_mut().for_each(|(_, place)| *place = node);
-    for (held, pods) in view.nominated(pod) {
-        let is_ahead = |other: &Arc<PodInfo>| {
-            other.key.namespace == pod.key.namespace && names.contains(&other.key.name)
-        };
-        overlay.added.extend(pods.into_iter().filter(is_ahead).map(|other| (other, held)));
+/// The siblings that a member which has waited lets return first. They restart, or are starting.
+pub(super) struct Ahead {
+    /// Puts each where it will be: on the open node that is held for it, or else on the node that
+    /// the member would take. Between two pods, the primary's host would look free.
+    pub overlay: Overlay,
+    /// Whether one of them has no such hold, and may need the room that the member would take.
+    pub needs_room: bool,
+}
+
+impl Ahead {
+    pub(super) fn of(question: &Question<'_>, node: NodeIndex) -> Option<Self> {
+        let Question { pod, view, domains, .. } = *question;
+        pod.template.wait.as_ref()?;
+        let Returning { names, mut overlay } =
+            returning_ahead(pod, &view.with_nominated(pod), domains)?;
+        overlay.added.iter_mut().for_each(|(_, place)| *place = node);
+        let mut needs_room = !overlay.added.is_empty();
+        let closed = closed_nodes(view);
+        for (held, pods) in view.nominated(pod) {
+            for other in pods {
+                if other.key.namespace == pod.key.namespace && names.contains(&other.key.name) {
+                    needs_room |= closed.contains(held);
+                    overlay.added.push((other, if closed.contains(held) { node } else { held }));
+                }
+            }
+        }
+        Some(Self { overlay, needs_room })
     }
-    Some(overlay)
 }
 
 /// The restarting siblings that have writes which a pending member with data lacks, if that member

@@ -2,7 +2,7 @@
 
 use std::slice::from_ref;
 
-use super::{Obstacle, Room};
+use super::{Obstacle, Room, Wait};
 use crate::groups::Source;
 use crate::model::{Str, Taint, any_of, counted};
 use crate::plugins::eligibility::has_untolerated_taint;
@@ -43,15 +43,19 @@ impl Room {
     }
 }
 
-/// What a user does to end the wait of a member at once.
-pub(crate) fn how_to_end(pod: &PodInfo, view: &View<'_>) -> String {
-    let memberships = view.memberships(pod);
-    let policy = match memberships.first().map(|membership| &membership.definition.source) {
-        Some(Source::Policy(name)) => format!("PlacementPolicy {name}"),
-        Some(Source::ClusterPolicy(name)) => format!("ClusterPlacementPolicy {name}"),
-        _ => "a PlacementPolicy for the database".to_owned(),
-    };
-    format!("set spec.patience to 0s in {policy}")
+impl Wait {
+    /// What a user does to end the wait at once.
+    pub(crate) fn how_to_end(&self, pod: &PodInfo, view: &View<'_>) -> String {
+        let memberships = view.memberships(pod);
+        let policy = match memberships.first().map(|membership| &membership.definition.source) {
+            Some(Source::Policy(name)) => format!("PlacementPolicy {name}"),
+            Some(Source::ClusterPolicy(name)) => format!("ClusterPlacementPolicy {name}"),
+            _ => "a PlacementPolicy for the database".to_owned(),
+        };
+        let warning = ". But let the primary return first: this replica is behind, and the \
+            database would lose writes if it took over";
+        format!("set spec.patience to 0s in {policy}{}", if self.is_behind { warning } else { "" })
+    }
 }
 
 /// The length of a wait, rounded up to the largest unit of which it has two.

@@ -11,7 +11,7 @@ use crate::placement::{FailureDomains, Topology};
 use crate::plugins::node_needs::that_has;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 use crate::steps::Step;
-use crate::waiting::{Landing, Obstacle, Question, how_to_end, in_words};
+use crate::waiting::{Landing, Obstacle, Question, in_words};
 
 /// The most pods that a message names.
 const PODS_NAMED_MAX: usize = 3;
@@ -44,7 +44,7 @@ pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sugg
          room. To end the wait now, {}. The events of the pod show the wait too",
         uncordon.unwrap_or_default(),
         that_has(pod),
-        how_to_end(pod, view),
+        wait.how_to_end(pod, view),
     );
     let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
     Some(SuggestedChange::new(&plugin, cause, steps, 1))

@@ -52,7 +52,7 @@ impl Scheduler {
         // evict pods from other nodes to fill this room.
         let can_be_ordered = view.nodes().info(wait.instead).is_of_karpenter()
             && Growth::like(wait.instead, pod, &view).is_possible_in(&zone_of(wait.instead, &view));
-        let is_wanted = !can_be_ordered
+        let is_wanted = !(can_be_ordered || wait.yields_room)
             && wait.record.until <= later(wait.record.since, LONG_WAIT)
             && self.repair_settings().is_none_or(|settings| settings.dry_run)
             && !self.is_lost_to_quorate(pod);

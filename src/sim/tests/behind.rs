@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::holds::SECOND;
+use super::holds::{SECOND, events};
 use super::site::{MINUTE, Site, host, member, ready};
 use crate::api::{DEFAULT_SCHEDULER, Kind, ObjectChange, Pod};
 use crate::model::{CORDONED, PodKey};
@@ -143,6 +143,55 @@ fn a_primary_without_a_hold_returns_first_too() {
     site.recreate(patroni(0, "").gate("example.com/wait"));
     site.pass(MINUTE);
     assert_eq!(site.node_of("db-1"), "");
+}
+
+#[test]
+fn a_drained_primary_is_first_on_the_host_of_the_replica_if_both_fit_there() {
+    for (cpus, expected) in [("8", ["", "a1"]), ("2", ["a1", ""])] {
+        let mut site = waiting(patroni, "Parallel", &["replica", "master"], &[0]);
+        site.close("a2", CORDONED, 0);
+        site.force("db-1");
+        site.recreate(patroni(1, "").phase("Pending"));
+        site.add_node(host("a1", cpus));
+        site.pass(MINUTE);
+        assert_eq!(["db-0", "db-1"].map(|name| site.node_of(name)), expected, "{cpus}");
+    }
+}
+
+#[test]
+fn a_replica_leaves_the_room_that_it_holds_to_a_drained_primary() {
+    let mut site = waiting(patroni, "Parallel", &["master", "replica"], &[1]);
+    site.close("a1", CORDONED, 0);
+    site.force("db-0");
+    site.add_node(host("a3", "2"));
+    site.pass(SECOND);
+    site.recreate(patroni(0, "").phase("Pending"));
+    site.pass(MINUTE);
+    assert_eq!(["db-0", "db-1"].map(|name| site.node_of(name)), ["a3", ""]);
+}
+
+#[test]
+fn a_needed_replica_is_not_bound_to_a_lost_host_that_has_no_taint_yet() {
+    let mut site = waiting(patroni, "Parallel", &["master", "replica"], &[1]);
+    let conditions = serde_json::from_value(json!([{"type": "Ready", "status": "Unknown"}]));
+    site.add_node(host("a1", "8").with(|node| node.status.conditions = conditions.unwrap()));
+    site.pass(SECOND);
+    site.close("a1", "node.kubernetes.io/unreachable", 0);
+    site.add_node(host("a2", "8"));
+    site.pass(MINUTE / 4);
+    assert_eq!(site.node_of("db-1"), "a2");
+}
+
+#[test]
+fn the_way_to_end_a_wait_warns_of_lost_writes_while_the_primary_restarts() {
+    let warns = |site: &Site| {
+        events(site, "FailedScheduling").last().unwrap().contains("let the primary return first")
+    };
+    let mut site = waiting(patroni, "Parallel", &["master", "replica"], &[1]);
+    assert!(!warns(&site));
+    site.stop_slowly(patroni(0, "master").on("a1"));
+    site.pass(MINUTE);
+    assert!(warns(&site));
 }
 
 #[test]
