@@ -36,14 +36,20 @@ pub(super) fn safer_places(
     let definition = &crowded.first()?.membership.definition;
 
     let usable = soon_usable_nodes(pod, view);
-    let mut limits = DomainLimits::with(pod, view, memo, kind, &usable);
+    // A domain that has another member counts, even if this pod could not go there.
+    let mut counted = usable.clone();
+    for group in &crowded {
+        let group = view.group(&group.membership.key);
+        group.voters().for_each(|member| counted.insert(member.node));
+    }
+    let mut limits = DomainLimits::with(pod, view, memo, kind, &counted);
     let safer =
         |limits: &DomainLimits| usable.iter().filter(|other| limits.prefer(*other, node)).collect();
     let mut nodes: NodeSet = safer(&limits);
 
     let cordoned = cordoned_free_hosts(&crowded, node, &usable, &limits, view);
 
-    let mut zones = helpful_zones(pod, view, &crowded, node, &usable);
+    let mut zones = helpful_zones(pod, view, &crowded, node, &counted);
 
     // Find the level to which new volumes will tie the pod. Narrower levels can be ignored: with a
     // zonal volume, the member can still move to another host of its zone later.

@@ -87,6 +87,14 @@ fn a_member_that_may_not_preempt_waits_instead() {
 }
 
 #[test]
+fn the_zone_of_a_sibling_counts_although_the_member_could_not_go_there() {
+    let mut site = two_members(None, true);
+    site.close("b1", "example.com/dedicated", 60);
+    fill_zone_c(&mut site, immovable);
+    assert_eq!(minutes_waited(&mut site), 3);
+}
+
+#[test]
 fn a_member_waits_only_for_an_empty_zone_that_is_expected() {
     let check = |objects: &[serde_json::Value], minutes: u32| {
         let mut site = two_members(None, true);
