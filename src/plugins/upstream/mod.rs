@@ -24,7 +24,9 @@ mod volume_zone;
 
 pub(super) use self::inter_pod_affinity::excluded_by_anti_affinity;
 pub(crate) use self::pod_topology_spread::counted_nodes;
-pub(crate) use self::volume_binding::{REASON_NO_SPACE, gives_up_selected_node};
+pub(crate) use self::volume_binding::{
+    REASON_NO_SPACE, gives_up_selected_node, keep_nodes_with_volumes,
+};
 use crate::framework::Registration;
 
 /// The plugins of kube-scheduler, in the order in which they run unless a profile says otherwise.

@@ -28,7 +28,7 @@ fn member(name: &str) -> PodBuilder {
     pod(name).labels(&[("app", "db"), ("cluster", "pg")])
 }
 
-fn known(mut snapshot: Snapshot) -> Snapshot {
+pub fn known(mut snapshot: Snapshot) -> Snapshot {
     let preset = Preset::parse("db", PRESET).unwrap();
     snapshot.set_catalogue(Some(Catalogue::new(&[preset]).unwrap()));
     snapshot

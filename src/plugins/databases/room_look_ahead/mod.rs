@@ -88,6 +88,8 @@ impl Filter for LeaveRoom<'_> {
         if !refused.is_empty() && safest().is_subset(&refused) {
             pending.leave_out_applications(self.view);
             pending.leave_out_patient(self.view);
+            pending.leave_out_nominated(self.view);
+            pending.check_storage(self.view);
             refused = self.needed_by(&pending, &open);
         }
         refusals.refuse_set(&refused, Status::unschedulable(REASON));

@@ -10,7 +10,7 @@ use crate::plugins::databases::reach::{
 };
 use crate::plugins::demands::{Demand, demands};
 use crate::plugins::eligibility::eligible_nodes;
-use crate::plugins::upstream::excluded_by_anti_affinity;
+use crate::plugins::upstream::{excluded_by_anti_affinity, keep_nodes_with_volumes};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
 /// The most pending pods that are considered. A pod that fits on more nodes than this finds one
@@ -98,6 +98,23 @@ impl<'a> PendingPods<'a> {
                 || pod.template.priority > priority
                 || !(waits || snapshot.node_pools.has_autoscaler())
         });
+    }
+
+    /// Leaves out the pods for which room is already kept on a node that they may use.
+    pub fn leave_out_nominated(&mut self, view: &View<'_>) {
+        for (node, pods) in view.nominated(self.own.pod) {
+            self.others.retain(|PendingPod { pod, .. }| {
+                pods.iter().all(|it| it.key != pod.key) || !eligible_nodes(pod, view).contains(node)
+            });
+        }
+    }
+
+    /// Counts each pod only on the nodes that have storage for its new volumes. That is too slow to
+    /// find out for each pod that is placed.
+    pub fn check_storage(&mut self, view: &View<'_>) {
+        for PendingPod { pod, nodes, .. } in &mut self.others {
+            keep_nodes_with_volumes(nodes, pod, view);
+        }
     }
 
     pub fn is_empty(&self) -> bool {

@@ -1,6 +1,7 @@
 //! Tests of RoomLookAhead: for which pods it leaves room, and that it never refuses all nodes.
 
 use super::*;
+use crate::plugins::databases::quorum_spread::tests::known;
 use crate::plugins::fixture::{cluster, filter};
 use crate::snapshot::Snapshot;
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
@@ -79,6 +80,24 @@ fn the_large_node_is_left_to_the_large_pod() {
     assert_eq!(refused(&snapshot, asking("small", "1")), ["a"]);
     // No room is left for a pending pod of lower priority.
     assert!(refused(&snapshot, asking("small", "1").priority(1)).is_empty());
+}
+
+#[test]
+fn a_member_gives_up_its_last_safe_node_only_for_a_pod_that_needs_it_and_can_use_it() {
+    let check = |large: PodBuilder, is_nominated: bool, expected: &[&str]| {
+        let member = |name: &str| asking(name, "1").labels(&[("app", "db"), ("cluster", "pg")]);
+        let hosts = [("a", "2"), ("b", "1"), ("c", "2")]
+            .map(|(name, cpu)| node(name).labels(&[(HOST, name)]).allocatable(&[("cpu", cpu)]));
+        let mut snapshot = known(cluster(hosts, [member("pg-0").on("a"), member("pg-1").on("b")]));
+        wait(&mut snapshot, large.clone(), &[]);
+        if is_nominated {
+            snapshot.nominate(PodInfo::new(&large.build()).into(), &"a".into());
+        }
+        assert_eq!(refused(&snapshot, member("pg-2")), expected);
+    };
+    check(asking("large", "2"), false, &["c"]);
+    check(asking("large", "2"), true, &[]);
+    check(asking("large", "2").claim("missing"), false, &[]);
 }
 
 #[test]

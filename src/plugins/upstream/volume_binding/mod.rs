@@ -137,6 +137,18 @@ impl SetPlugin for VolumeBinding {
     }
 }
 
+/// Keeps the nodes on which each claim of the pod has a volume, or can get one.
+pub(crate) fn keep_nodes_with_volumes(nodes: &mut Vec<NodeIndex>, pod: &PodInfo, view: &View<'_>) {
+    match PodClaims::of(pod, view.volumes()) {
+        Err(_) => nodes.clear(),
+        Ok(None) => {}
+        Ok(Some(claims)) => {
+            let planner = VolumePlanner::new(pod, claims, &Siblings::of(pod, view), view);
+            nodes.retain(|node| planner.plan(*node).is_ok());
+        }
+    }
+}
+
 impl Filter for ClaimFilter<'_> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let check = |node: NodeIndex| {
