@@ -230,6 +230,7 @@ impl Scheduler {
         }
 
         hold::follow(self.holds.table.values_mut(), &self.cache, &self.holds.readiness, now);
+        // The table is taken out so that its holds can change. Nothing in the loop may read it.
         let mut table = std::mem::take(&mut self.holds.table);
         for hold in table.values_mut() {
             hold.volume_until = self.follow_volume(hold, now);
