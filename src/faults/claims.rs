@@ -12,7 +12,7 @@ use crate::api;
 use crate::model::{PodKey, Str};
 
 const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
-const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
+pub const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 const STORAGE: &str = "storage";
 
 /// A view of claims, volumes and storage capacities: either the real state, or what a

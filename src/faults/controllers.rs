@@ -21,6 +21,9 @@ const REACTION_MS: (u64, u64) = (10, 3_000);
 /// grace period, so a displaced pod is replaced while it still occupies its room. The replacement
 /// then cannot take that room, even if there is no hold.
 const HEALED_REACTION_MS: (u64, u64) = (10, 80);
+/// How long kube-scheduler takes to see new room while there are faults, in half of the cases. It
+/// gets the same event as Quorate and the controllers, so it often acts before them.
+const PROMPT_REACTION_MS: (u64, u64) = (0, 10);
 /// How long a pod takes to become ready, in milliseconds.
 const MEMBER_START_MS: (u64, u64) = (2_000, 40_000);
 const STATELESS_START_MS: (u64, u64) = (500, 5_000);
@@ -120,7 +123,11 @@ impl World<'_> {
     }
 
     fn react(&mut self, act: ControllerAct) {
-        let (least, most) = if self.healed { HEALED_REACTION_MS } else { REACTION_MS };
+        let (least, most) = match act {
+            _ if self.healed => HEALED_REACTION_MS,
+            ControllerAct::SchedulePending if self.rival.dice.permille(500) => PROMPT_REACTION_MS,
+            _ => REACTION_MS,
+        };
         self.control_later(least, most, act);
     }
 

@@ -30,7 +30,7 @@ pub enum Strain {
     /// The nodes of the third zone, if there is one, have almost no CPU for the first three
     /// minutes.
     LateRoom,
-    /// The databases without local disks are new, and all zones but two are cordoned for the first
+    /// The databases without local disks are new, and all zones but two are drained for the first
     /// three minutes. So members wait for a safer node.
     ClosedZones,
 }
@@ -66,7 +66,12 @@ impl Strain {
             Self::ClosedZones => {
                 let databases = workloads.databases.iter_mut().filter(|it| it.disk != Disk::Local);
                 databases.for_each(|database| database.nodes.clear());
-                nodes.iter_mut().filter_map(cordon_beyond_two_zones).collect()
+                let acts = nodes.iter_mut().filter_map(cordon_beyond_two_zones).collect();
+                for node in nodes.iter().filter(|node| node.spec.unschedulable) {
+                    let apps = workloads.stateless.iter_mut();
+                    apps.for_each(|app| app.nodes.retain(|name| *name != node.metadata.name));
+                }
+                acts
             }
             Self::LateRoom => {
                 nodes.iter_mut().filter(|node| is_in_third_zone(node)).map(shrink).collect()

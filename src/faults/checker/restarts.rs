@@ -1,8 +1,8 @@
 //! S29: a member that restarts keeps its room against pods of its priority or a lower one.
 //!
-//! A hold takes two calls, so Quorate answers only for a *competitor*: a pod of which the leader
-//! has known for a while that it would take the room. A member that is deleted by force is gone
-//! before it has one.
+//! A hold takes two calls, so Quorate answers only for what the leader has known for a while: that
+//! the old pod is gone, or that a *competitor* would take the room in that moment. A member that is
+//! deleted by force is exempt.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,11 +33,13 @@ pub struct RestartRecord(BTreeMap<PodKey, Restart>);
 #[derive(Debug)]
 struct Restart {
     old: Arc<api::Pod>,
-    /// When the old pod was removed.
-    gone: Option<Instant>,
+    /// Since when the member has had no pod that could take the room.
+    unclaimed_since: Option<Instant>,
     /// The process that has seen the old pod terminate while it was the leader.
     witness: Option<usize>,
-    /// Since when that process has known each competitor, by uid.
+    /// Since when that process has known that the room is free.
+    vacant_since: Option<Instant>,
+    /// Since when it has known each competitor, by uid.
     competitors: BTreeMap<Str, Instant>,
     /// Whether Quorate has asked for a hold, and whether a fault has occurred since the deletion.
     is_asked: bool,
@@ -56,8 +58,10 @@ impl RestartRecord {
 
     pub(super) fn note_hold(&mut self, op: &RepairOp) {
         let room = new_pod(op).and_then(|hold| HeldRoom::of(&hold.ok()?));
-        if let Some(restart) = room.and_then(|room| self.0.get_mut(&room.member)) {
-            restart.is_asked = true;
+        if let Some(room) = room
+            && let Some(restart) = self.0.get_mut(&room.member)
+        {
+            restart.is_asked |= room.node == *restart.node();
         }
     }
 
@@ -65,15 +69,17 @@ impl RestartRecord {
     pub fn note_end(&mut self, process: usize) {
         for restart in self.0.values_mut().filter(|restart| restart.witness == Some(process)) {
             restart.witness = None;
+            restart.vacant_since = None;
             restart.competitors.clear();
         }
     }
 }
 
 impl Checker {
-    /// Records which competitors the leader knows after a turn.
+    /// Records what the leader knows after a turn, and checks that it leaves no room unprotected.
     pub fn note_competitors(&mut self, process: usize, history: &History, now: Instant) {
         let Some(mirror) = self.mirrors.get(&process).filter(|it| it.is_listed()) else { return };
+        let Some(workloads) = &self.repair.workloads else { return };
         let mut restarts = std::mem::take(&mut self.restarts.0);
         restarts.retain(|key, restart| {
             let old = mirror.pods.get(key).filter(|it| it.metadata.uid == restart.old.metadata.uid);
@@ -85,27 +91,39 @@ impl Checker {
             }
             let placed = self.placed(process, &Str::default(), mirror, history);
             let promised = self.preemption.promised(process);
-            let Some(found) = restart.find_competitors(mirror, &placed, promised) else {
-                return false;
-            };
+            let (own, kept): (Vec<_>, Vec<_>) = promised
+                .filter(|(_, node)| node == restart.node())
+                .partition(|(other, _)| other == key);
+            restart.is_asked |= !own.is_empty();
+            let kept = kept.into_iter().map(|(other, _)| workloads.pod_of(other, mirror));
+            let found = kept.collect::<Option<Vec<_>>>();
+            let found = found.and_then(|kept| restart.find_competitors(mirror, &placed, &kept));
+            let Some(found) = found else { return false };
+            restart.vacant_since = restart.vacant_since.or(old.is_none().then_some(now));
             restart.competitors.retain(|uid, _| found.contains(uid));
             for uid in found {
                 restart.competitors.entry(uid).or_insert(now);
             }
             true
         });
+        // Few runs have a pod that is faster than Quorate, so do not wait for one.
+        for (key, restart) in restarts.iter().filter(|(_, it)| it.witness == Some(process)) {
+            let is_due = restart.vacant_since.is_some_and(|since| now.since(since) >= HELD_WITHIN);
+            self.checks.count_if("S29 vacant", is_due);
+            if is_due && !restart.is_asked {
+                let text =
+                    format!("{key} restarts, and nothing keeps its room on {}", restart.node());
+                self.report("S29", text, &[&key.name, restart.node()]);
+            }
+        }
         self.restarts.0 = restarts;
     }
 
     /// Follows the restarts of members through a write, and checks each pod that gets a node.
     pub fn check_restarts(&mut self, write: &StoredWrite, history: &History, now: Instant) {
-        let Some(StoredObject::Pod(old)) = &write.old else { return };
-        let Some(StoredObject::Pod(new)) = &write.new else {
-            if let Some(restart) = self.restarts.0.get_mut(&write.key) {
-                self.checks
-                    .count_if("S29", restart.competitors.keys().any(|it| restart.owes(it, now)));
-                restart.gone.get_or_insert(now);
-            }
+        self.restarts.0.retain(|key, restart| restart.is_still_claimed(key, history, now));
+        let (Some(StoredObject::Pod(old)), Some(StoredObject::Pod(new))) = (&write.old, &write.new)
+        else {
             return;
         };
         let is_member = self.repair.workloads.iter().any(|all| all.database_of(new).is_some());
@@ -123,8 +141,10 @@ impl Checker {
         if new.spec.scheduler_name == OURS && write.by == Writer::Other {
             return;
         }
-        let mut restarts = self.restarts.0.iter();
-        let robbed = restarts.find(|(key, restart)| restart.is_robbed(key, new, history, now));
+        let owed = self.restarts.0.iter().filter(|(_, restart)| restart.owes(new, now));
+        let owed: Vec<_> = owed.collect();
+        self.checks.count_if("S29 taker", !owed.is_empty());
+        let robbed = owed.into_iter().find(|(_, restart)| restart.is_robbed(new, history));
         if let Some((key, _)) = robbed {
             let key = key.clone();
             let node = &new.spec.node_name;
@@ -138,44 +158,62 @@ impl Restart {
     fn of(old: &Arc<api::Pod>) -> Self {
         Self {
             old: old.clone(),
-            gone: None,
+            unclaimed_since: None,
             witness: None,
+            vacant_since: None,
             competitors: BTreeMap::new(),
             is_asked: false,
             is_disturbed: false,
         }
     }
 
-    /// Whether Quorate has had the time and the means to keep out the pod with this uid.
-    fn owes(&self, uid: &Str, now: Instant) -> bool {
-        self.competitors.get(uid).is_some_and(|since| now.since(*since) >= HELD_WITHIN)
+    fn node(&self) -> &Str {
+        &self.old.spec.node_name
+    }
+
+    /// Follows the member's pods. Returns false once it has been without one for too long.
+    fn is_still_claimed(&mut self, key: &PodKey, history: &History, now: Instant) -> bool {
+        let is_claimed = history.pods.get(key).is_some_and(|pod| {
+            pod.metadata.uid == self.old.metadata.uid
+                || (pod.spec.scheduling_gates.is_empty()
+                    && pod.metadata.deletion_timestamp.is_none())
+        });
+        let is_in_time = self.unclaimed_since.is_none_or(|it| now.since(it) <= SUCCEEDED_WITHIN);
+        self.unclaimed_since = self.unclaimed_since.or(Some(now)).filter(|_| !is_claimed);
+        is_in_time
+    }
+
+    /// Whether Quorate has had the time and the means to keep this pod out of the room.
+    fn owes(&self, taker: &api::Pod, now: Instant) -> bool {
+        let mut known =
+            self.competitors.get(&taker.metadata.uid).into_iter().chain(&self.vacant_since);
+        known.any(|since| now.since(*since) >= HELD_WITHIN)
+            && taker.priority() <= self.old.priority()
             && !(self.is_asked && self.is_disturbed)
     }
 
-    /// Whether `taker`, which has just been bound, has taken room that the member still wants.
-    fn is_robbed(&self, key: &PodKey, taker: &api::Pod, history: &History, now: Instant) -> bool {
-        let name = &self.old.spec.node_name;
-        let Some((gone, node)) = self.gone.zip(history.nodes.get(&PodKey::new("", name.clone())))
-        else {
+    /// Whether the member had room until `taker` was bound, and has none now.
+    fn is_robbed(&self, taker: &api::Pod, history: &History) -> bool {
+        let Some(node) = history.nodes.get(&PodKey::new("", self.node().clone())) else {
             return false;
         };
-        let has_successor = history.pods.get(key).is_some_and(|pod| {
-            pod.spec.scheduling_gates.is_empty() && pod.metadata.deletion_timestamp.is_none()
-        });
-        let needed = || history.scene().taken(name).plus(ResourceSum::of_pod(&self.old));
-        taker.spec.node_name == *name
-            && self.owes(&taker.metadata.uid, now)
-            && (has_successor || now.since(gone) <= SUCCEEDED_WITHIN)
-            && !needed().fits(ResourceSum::of_node(node))
+        let scene = history.scene();
+        let there = scene.placed.iter().filter(|placed| placed.node == self.node());
+        let mut others: Vec<_> = there.map(|placed| placed.pod).collect();
+        let is_gone = others.iter().all(|pod| pod.metadata.uid != self.old.metadata.uid);
+        let is_taken = is_gone && !fits(&self.old, node, others.iter().copied());
+        others.retain(|pod| pod.metadata.uid != taker.metadata.uid);
+        is_taken && fits(&self.old, node, others.into_iter())
     }
 
     /// The uids of the pending pods that fit on the node only in place of the member. None if the
-    /// member cannot return there, or is on its way to another node.
-    fn find_competitors<'a>(
+    /// member cannot return there, or is on its way to another node. `kept` are the other pods for
+    /// which room is kept on the node.
+    fn find_competitors(
         &self,
         mirror: &Mirror,
         placed: &[PodOnNode<'_>],
-        promised: impl Iterator<Item = &'a (PodKey, Str)>,
+        kept: &[&api::Pod],
     ) -> Option<BTreeSet<Str>> {
         let member = &*self.old;
         let name = &member.spec.node_name;
@@ -194,36 +232,34 @@ impl Restart {
         };
         let others = || there().filter(|placed| !is_own(placed.pod));
         let staying = || others().filter(|it| it.pod.metadata.deletion_timestamp.is_none());
-        let fits = |pod: &api::Pod, beside: &mut dyn Iterator<Item = &api::Pod>| {
-            let beside = beside.map(ResourceSum::of_pod);
-            beside
-                .fold(ResourceSum::of_pod(pod), ResourceSum::plus)
-                .fits(ResourceSum::of_node(node))
-        };
-        if !fits(member, &mut staying().map(|it| it.pod)) {
+        if !fits(member, node, staying().map(|it| it.pod).chain(kept.iter().copied())) {
             return None;
         }
-        // Room that is promised to other pods changes who competes with whom.
-        let mut promised = promised.filter(|(key, _)| key.name != member.metadata.name);
+        // Room that is kept for other pods changes who competes with whom.
         let is_closed = node.spec.unschedulable || !node.spec.taints.is_empty();
         let is_ending = there().any(|it| it.pod.metadata.uid == member.metadata.uid);
-        if promised.any(|(_, held)| held == name) || (is_ending && is_closed) {
+        if !kept.is_empty() || (is_ending && is_closed) {
             return Some(BTreeSet::new());
         }
 
         let competitors = mirror.pods.iter().filter(|(key, pod)| {
             // Beside the old pod, a hold would make kube-scheduler preempt one of lower priority.
             let has_victim = || staying().any(|it| it.pod.priority() < pod.priority());
-            let mut sure = others().filter(|it| !it.doubtful).map(|it| it.pod).chain([member]);
+            let sure = others().filter(|it| !it.doubtful).map(|it| it.pod).chain([member]);
             pod.spec.node_name.is_empty()
                 && pod.spec.scheduling_gates.is_empty()
                 && [FOREIGN, OURS].contains(&&*pod.spec.scheduler_name)
                 && key.name != member.metadata.name
                 && pod.priority() <= member.priority()
                 && !(is_ending && has_victim())
-                && fits(pod, &mut staying().map(|it| it.pod))
-                && !fits(pod, &mut sure)
+                && fits(pod, node, staying().map(|it| it.pod))
+                && !fits(pod, node, sure)
         });
         Some(competitors.map(|(_, pod)| pod.metadata.uid.clone()).collect())
     }
+}
+
+fn fits<'a>(pod: &api::Pod, node: &api::Node, beside: impl Iterator<Item = &'a api::Pod>) -> bool {
+    let needed = beside.map(ResourceSum::of_pod).fold(ResourceSum::of_pod(pod), ResourceSum::plus);
+    needed.fits(ResourceSum::of_node(node))
 }

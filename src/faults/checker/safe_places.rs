@@ -14,10 +14,10 @@ use jiff::Timestamp;
 
 use super::Checker;
 use crate::api::{self, Object as _};
-use crate::faults::claims;
+use crate::faults::claims::{self, SELECTED_NODE};
 use crate::faults::history::{History, StoredObject, StoredWrite};
 use crate::faults::mirror::Mirror;
-use crate::faults::pods::{HOST, ZONE, is_hold};
+use crate::faults::pods::{HOST, OURS, ZONE, is_hold};
 use crate::faults::scene::{PodOnNode, Scene, is_node_ready, is_up};
 use crate::faults::workloads::{Disk, TestedDatabase, Workloads};
 use crate::model::{CORDONED, PodKey, Str, later};
@@ -30,8 +30,10 @@ pub struct PlacementRecord {
     /// For each database, when it first had a pending member, by the slowest clock. Members can
     /// share a wait, so a wait may count from then.
     first_pending: BTreeMap<Str, Timestamp>,
-    /// The nodes to which the pods of each name have been bound.
-    homes: BTreeMap<PodKey, BTreeSet<Str>>,
+    /// The node to which a pod of each name was last bound.
+    homes: BTreeMap<PodKey, Str>,
+    /// The claims that a driver has handed back. No node is known to have storage for them.
+    refused: BTreeSet<PodKey>,
 }
 
 /// What a process knows when it chooses a node for a member.
@@ -50,9 +52,16 @@ struct Choice<'a> {
 
 impl PlacementRecord {
     pub(super) fn note_write(&mut self, write: &StoredWrite) {
+        if let (Some(StoredObject::Claim(old)), Some(StoredObject::Claim(new))) =
+            (&write.old, &write.new)
+            && old.metadata.annotations.contains_key(SELECTED_NODE)
+            && !new.metadata.annotations.contains_key(SELECTED_NODE)
+        {
+            self.refused.insert(write.key.clone());
+        }
         let pod = write.new.as_ref().and_then(StoredObject::pod);
         if let Some(pod) = pod.filter(|pod| !pod.spec.node_name.is_empty()) {
-            self.homes.entry(write.key.clone()).or_default().insert(pod.spec.node_name.clone());
+            self.homes.insert(write.key.clone(), pod.spec.node_name.clone());
         }
     }
 }
@@ -85,7 +94,9 @@ impl Checker {
             let nodes = choice.mirror.nodes.values().map(|node| &**node);
             let nodes = nodes.filter(|node| is_accepted(uid, &node.metadata.name));
             let (safe, risky): (Vec<_>, Vec<_>) = nodes.partition(|node| choice.is_safe(node));
-            let open = safe.iter().find(|node| choice.has_room(node));
+            let refused = &self.placements.refused;
+            let is_refused = claims::names(choice.member).any(|claim| refused.contains(&claim));
+            let open = safe.iter().find(|node| !is_refused && choice.has_spare_room(node));
             let cordoned = safe.iter().find(|node| choice.has_room_after_drain(node));
             let cordoned = cordoned.filter(|_| self.must_wait(&choice, date));
 
@@ -113,7 +124,7 @@ impl Checker {
             let created = choice.member.metadata.creation_timestamp;
             created.is_some_and(|created| self.must_wait(&choice, created))
                 && nodes().any(|node| choice.is_safe(node) && choice.has_room_after_drain(node))
-                && nodes().any(|node| choice.is_unsafe(node) && choice.has_room(node))
+                && nodes().any(|node| choice.is_unsafe(node) && choice.has_room(node, []))
         });
         self.checks.count_if("S28 cordon", waits);
     }
@@ -146,14 +157,21 @@ impl Checker {
     }
 
     /// Whether the member has to wait for a safe node. It does not if its wait may be over, if its
-    /// database needs it, or if it may only be restarting: a node on which it has run is open.
+    /// database needs it, or if it may only be restarting: its last node is open.
     fn must_wait(&self, choice: &Choice<'_>, date: Timestamp) -> bool {
         let first = self.placements.first_pending.get(&choice.database.name);
-        let homes = self.placements.homes.get(&choice.member.key()).into_iter().flatten();
-        let mut homes = homes.filter_map(|name| choice.node(name));
+        let home = self.placements.homes.get(&choice.member.key());
         first.is_some_and(|first| date < later(*first, WAIT_MIN))
             && !choice.is_needed()
-            && homes.all(|node| node.spec.unschedulable)
+            && home.and_then(|name| choice.node(name)).is_none_or(|node| node.spec.unschedulable)
+    }
+}
+
+impl Workloads {
+    /// The pod of this name that a process knows, or else the template of such a member.
+    pub(super) fn pod_of<'a>(&'a self, key: &PodKey, mirror: &'a Mirror) -> Option<&'a api::Pod> {
+        let database = self.databases.iter().find(|it| it.member_keys().any(|own| own == *key));
+        mirror.pods.get(key).map(|pod| &**pod).or(database.map(|it| &it.template))
     }
 }
 
@@ -222,20 +240,39 @@ impl Choice<'_> {
         })
     }
 
-    /// Whether the member fits on the node, even if all pods come that may be on their way there.
-    fn has_room(&self, node: &api::Node) -> bool {
+    /// Whether the member fits on the node without taking the room of another pending pod that fits
+    /// there, and that has at least its priority. That pod may fit nowhere else.
+    fn has_spare_room(&self, node: &api::Node) -> bool {
+        let pending = self.mirror.pods.values().map(|pod| &**pod).filter(|pod| {
+            let least = self.member.priority() + i32::from(pod.spec.scheduler_name != OURS);
+            pod.spec.node_name.is_empty()
+                && pod.priority() >= least
+                && pod.key() != self.member.key()
+                && !is_hold(&pod.key())
+                && self.chosen.iter().all(|(key, _)| *key != pod.key())
+                && self.mirror.stores().hopeless(pod, node).is_none()
+        });
+        let scene = Scene { nodes: &self.mirror.nodes, placed: Vec::new() };
+        let pending = pending.filter(|pod| scene.refuses(pod, &node.metadata.name).is_none());
+        self.has_room(node, pending)
+    }
+
+    /// Whether the member fits on the node beside `more` pods, even if all pods come that may be on
+    /// their way there.
+    fn has_room<'a>(
+        &'a self,
+        node: &api::Node,
+        more: impl IntoIterator<Item = &'a api::Pod>,
+    ) -> bool {
         let name = &node.metadata.name;
         let nodes = [(node.key(), Arc::new(node.clone()))].into();
         // Count each pod once: a hold stands for its member, whether that has a pod or not.
         let there = self.placed.iter().filter(|placed| placed.node == name);
         let mut pods: BTreeMap<PodKey, &api::Pod> =
-            there.map(|it| (it.pod.key(), it.pod)).collect();
+            there.map(|it| it.pod).chain(more).map(|pod| (pod.key(), pod)).collect();
         pods.retain(|key, _| !is_hold(key));
         for (key, _) in self.promised.iter().filter(|(_, held)| held == name) {
-            let mut databases = self.workloads.databases.iter();
-            let database = databases.find(|it| it.member_keys().any(|member| member == *key));
-            let known = self.mirror.pods.get(key).map(|pod| &**pod);
-            let Some(pod) = known.or(database.map(|it| &it.template)) else { return false };
+            let Some(pod) = self.workloads.pod_of(key, self.mirror) else { return false };
             pods.insert(key.clone(), pod);
         }
         let placed = pods.into_values().map(|pod| PodOnNode { pod, node: name, doubtful: false });
@@ -245,18 +282,21 @@ impl Choice<'_> {
             && scene.refuses(self.member, name).is_none()
     }
 
-    /// Whether only a cordon keeps the member from the node. All members must have left it: the
-    /// wait could block a drain that still has to evict one.
+    /// Whether only a cordon keeps the member from the node. The wait could block a drain that
+    /// still has to evict a member of this database, or of another one that waits.
     fn has_room_after_drain(&self, node: &api::Node) -> bool {
+        let is_pending =
+            |key| self.mirror.pods.get(&key).is_some_and(|it| it.spec.node_name.is_empty());
         let stays = |placed: &PodOnNode<'_>| {
+            let database = self.workloads.database_of(placed.pod);
             *placed.node == node.metadata.name
                 && placed.pod.metadata.deletion_timestamp.is_none()
-                && self.workloads.database_of(placed.pod).is_some()
+                && database.is_some_and(|database| database.member_keys().any(is_pending))
         };
         let mut open = node.clone();
         open.spec.unschedulable = false;
         open.spec.taints.retain(|taint| taint.key != CORDONED);
-        node.spec.unschedulable && !self.placed.iter().any(stays) && self.has_room(&open)
+        node.spec.unschedulable && !self.placed.iter().any(stays) && self.has_room(&open, [])
     }
 
     /// Whether the database may have data, and too few of the other members are up.
