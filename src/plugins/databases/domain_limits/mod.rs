@@ -99,6 +99,7 @@ fn required_levels(
 
 /// Returns the nodes in `nodes` that the limits of the pod's groups allow. If they allow none,
 /// optional limits are dropped until a node remains. `Required` limits can still leave none.
+/// [Crowded](Cause::Crowded) domains are left out where that leaves a node.
 pub(super) fn safest_among(
     nodes: &NodeSet,
     pod: &PodInfo,
@@ -106,7 +107,14 @@ pub(super) fn safest_among(
     memo: &TopologyMemo,
 ) -> NodeSet {
     [UnitKind::Racks, UnitKind::Voters].into_iter().fold(nodes.clone(), |nodes, kind| {
-        open_nodes(&DomainLimits::of(pod, view, memo, kind).kept(&nodes), &nodes)
+        let limits = DomainLimits::of(pod, view, memo, kind);
+        let mut open = open_nodes(&limits.kept(&nodes), &nodes);
+        for level in &limits.crowded {
+            if !open.is_subset(&level.nodes) {
+                open.difference_with(&level.nodes);
+            }
+        }
+        open
     })
 }
 

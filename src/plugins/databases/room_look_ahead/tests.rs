@@ -86,8 +86,10 @@ fn the_large_node_is_left_to_the_large_pod() {
 fn a_member_gives_up_its_last_safe_node_only_for_a_pod_that_needs_it_and_can_use_it() {
     let check = |large: PodBuilder, is_nominated: bool, expected: &[&str]| {
         let member = |name: &str| asking(name, "1").labels(&[("app", "db"), ("cluster", "pg")]);
-        let hosts = [("a", "2"), ("b", "1"), ("c", "2")]
-            .map(|(name, cpu)| node(name).labels(&[(HOST, name)]).allocatable(&[("cpu", cpu)]));
+        let host = |name, cpu| node(name).labels(&[(HOST, name)]).allocatable(&[("cpu", cpu)]);
+        // With only two usable hosts, the limit for a host is two members.
+        let hosts =
+            [host("a", "2"), host("b", "1").taint("gone", "", "NoSchedule"), host("c", "2")];
         let mut snapshot = known(cluster(hosts, [member("pg-0").on("a"), member("pg-1").on("b")]));
         wait(&mut snapshot, large.clone(), &[]);
         if is_nominated {
