@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use super::hold::Hold;
-use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose};
+use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose::Volume};
 use crate::model::{Instant, Str};
 use crate::plugins::reaching_claims_of;
 use crate::plugins::usable::selected_node;
@@ -30,7 +30,7 @@ impl Scheduler {
         });
         for (member, (pod, node)) in missing.collect::<BTreeMap<_, _>>() {
             if self.holds.has_slot(&member.namespace) {
-                self.keep_room(HeldRoom::for_pending(&member, &node, Purpose::Volume), &pod, now);
+                self.keep_room(HeldRoom::for_pending(&member, &node, Volume), &pod, now);
             }
         }
     }
@@ -48,8 +48,8 @@ impl Scheduler {
             return Some(now.plus(LIFETIME_MAX));
         }
 
-        let was_ordered = hold.ordered_until.is_some() || *purpose == Purpose::Volume;
-        let is_new = was_ordered || node_of_new_volume(pod, view) == Some(node);
+        let was_kept = hold.ordered_until.or(hold.volume_until).is_some() || *purpose == Volume;
+        let is_new = was_kept || node_of_new_volume(pod, view) == Some(node);
         let may_get = || ordered_for == Some(node) || self.binder.may_have_ordered(pod, view);
         let is_tied = is_new && (has_volume_on(pod, node, view) || may_get());
         // The objects may state no time, or that of a volume which was filled under another claim.
@@ -78,9 +78,10 @@ fn node_of_new_volume<'a>(pod: &'a PodInfo, view: &'a View<'a>) -> Option<&'a St
     selected_node(pod, view).or_else(|| {
         new_until(pod, view).filter(|end| view.snapshot().time < *end)?;
         let mut claims = view.snapshot().volumes.claims_of(pod).flatten();
-        let selected = claims.find_map(|claim| view.nodes().find(claim.selected_node.as_ref()?));
+        let selected = claims.find_map(|claim| claim.selected_node.as_ref());
         let nodes = reaching_claims_of(pod, view.nodes().present().clone(), view);
-        let node = nodes.iter().find(|node| nodes.len() == 1 || Some(*node) == selected)?;
-        Some(view.nodes().name(node))
+        let mut names = nodes.iter().map(|node| view.nodes().name(node));
+        let deleted = selected.filter(|name| view.snapshot().node(name).is_none());
+        names.find(|name| nodes.len() == 1 || Some(*name) == selected).or(deleted)
     })
 }

@@ -55,8 +55,8 @@ pub(super) struct Keeper {
     hold_labels: Vec<Str>,
     wanted: BTreeMap<PodKey, WantedPod>,
     shown: BTreeMap<PodKey, ShownPod>,
-    /// The hold pods that this process has created and not yet seen, with the time of the call. If
-    /// the hold ends meanwhile, its pod must not be mistaken for that of an earlier leader.
+    /// The hold pods that this process has recently created, with the time of the last call. If a
+    /// call lands after its hold has ended, the pod must not be mistaken for an earlier leader's.
     created: BTreeMap<PodKey, Instant>,
     open: BTreeMap<EffectId, Call>,
     next_renewal: Instant,
@@ -73,7 +73,15 @@ pub(super) struct Keeper {
 struct Call {
     pod: PodKey,
     step: Step,
+    /// The node that a call of `Step::Nominate` sets. Empty for all others.
+    node: Str,
     sent: Instant,
+}
+
+impl Call {
+    fn new(pod: &PodKey, step: Step, sent: Instant) -> Self {
+        Self { pod: pod.clone(), step, node: Str::default(), sent }
+    }
 }
 
 impl Keeper {
@@ -119,7 +127,7 @@ impl Keeper {
                         self.newest_anchor = (created, api::requests::requests(pod));
                     }
                     let mut shown = ShownPod::new(kind, pod, known);
-                    shown.is_adopted |= self.created.remove(&key).is_some();
+                    shown.is_adopted |= self.created.contains_key(&key);
                     self.shown.insert(key, shown);
                     return Some(kind);
                 }
@@ -228,11 +236,17 @@ impl Keeper {
                     let is_first = renewal.as_ref().is_none_or(|(first, _)| due < *first);
                     renewal = is_first.then(|| (due, key.clone())).or(renewal);
                 }
-                Some((step, due)) if due <= now && may_send(&self.open, key, step) => {
-                    let call = calls.send_for_own_pod(pod.take(step, shown, now), now);
-                    self.open.insert(call, Call { pod: key.clone(), step, sent: now });
-                    if step == Step::Create && pod.order.kind == OwnPodKind::Hold {
-                        self.created.insert(key.clone(), now);
+                Some((step, due)) if due <= now => {
+                    let mut call = Call::new(key, step, now);
+                    if step == Step::Nominate {
+                        call.node = pod.order.nominated_node.clone();
+                    }
+                    if may_send(&self.open, &call) {
+                        self.open
+                            .insert(calls.send_for_own_pod(pod.take(step, shown, now), now), call);
+                        if step == Step::Create && pod.order.kind == OwnPodKind::Hold {
+                            self.created.insert(key.clone(), now);
+                        }
                     }
                 }
                 next => times.extend(next.map(|(_, due)| due)),
@@ -259,7 +273,7 @@ impl Keeper {
         if let Some(pod) = self.wanted.get_mut(&key).filter(|_| due <= now && !is_busy) {
             let op = pod.take(Step::Renew, self.shown.get(&key), now);
             let call = calls.send_for_own_pod(op, now);
-            self.open.insert(call, Call { pod: key, step: Step::Renew, sent: now });
+            self.open.insert(call, Call::new(&key, Step::Renew, now));
             self.next_renewal = now.plus(RENEWAL_PAUSE);
         }
         due
@@ -267,7 +281,9 @@ impl Keeper {
 
     /// Handles an API reply. Returns whether the keeper had sent the call.
     pub(super) fn on_reply(&mut self, reply: &Reply, now: Instant) -> bool {
-        let Some(Call { pod: key, step, sent }) = self.open.remove(&reply.id) else { return false };
+        let Some(Call { pod: key, step, sent, .. }) = self.open.remove(&reply.id) else {
+            return false;
+        };
         if now.since(sent) >= self.latency(now) {
             self.slowest = (now.since(sent), now);
         }
@@ -338,11 +354,11 @@ impl Keeper {
                 (true, true) => Op::Nominate { pod, uid, node: Str::default() },
                 (true, false) => continue,
             };
-            if shown.removal_due <= now && may_send(&self.open, key, Step::Remove) {
+            let call = Call::new(key, Step::Remove, now);
+            if shown.removal_due <= now && may_send(&self.open, &call) {
                 shown.removal_due = now.plus(SHOWN_WITHIN);
                 shown.is_deleted = true;
-                let call = calls.send_for_own_pod(op, now);
-                self.open.insert(call, Call { pod: key.clone(), step: Step::Remove, sent: now });
+                self.open.insert(calls.send_for_own_pod(op, now), call);
             }
             times.push(shown.removal_due);
         }
@@ -350,8 +366,12 @@ impl Keeper {
     }
 }
 
-fn may_send(open: &BTreeMap<EffectId, Call>, key: &PodKey, step: Step) -> bool {
-    open.len() < OPEN_CALLS_MAX && open.values().all(|call| call.step != step || call.pod != *key)
+/// A call waits for the reply to an equal one. A nomination does not wait for a withdrawal whose
+/// reply is lost, because the room would be free for other pods until that call times out.
+fn may_send(open: &BTreeMap<EffectId, Call>, new: &Call) -> bool {
+    let is_equal =
+        |call: &Call| call.step == new.step && call.pod == new.pod && call.node == new.node;
+    open.len() < OPEN_CALLS_MAX && !open.values().any(is_equal)
 }
 
 /// Reports that one of Quorate's own pods failed, in a metric, the log and an event on `member`.

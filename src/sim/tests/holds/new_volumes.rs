@@ -24,6 +24,17 @@ impl Site {
         self.add_node(host(name, "3").taint("maintenance", "", "NoSchedule"));
     }
 
+    /// Rewrites the pod of the only hold, as the next leader will find it.
+    fn change_purpose(&mut self, purpose: &str) {
+        let mut hold = self.api.pods().find(|it| it.metadata.namespace == HOLDS).unwrap().clone();
+        let because = [(HELD_BECAUSE.into(), purpose.into())];
+        let others = hold.metadata.annotations.iter().filter(|(key, _)| *key != HELD_BECAUSE);
+        let others = others.map(|(key, value)| (key.clone(), value.clone()));
+        hold.metadata.annotations = others.chain(because).collect();
+        let event = self.api.update(hold);
+        self.see(event);
+    }
+
     fn held_nodes(&self) -> Vec<&str> {
         let holds = self.api.pods().filter(|pod| pod.metadata.namespace == HOLDS);
         holds.map(|pod| &*pod.status.nominated_node_name).collect()
@@ -54,13 +65,7 @@ fn a_write_that_the_watch_has_not_shown_keeps_the_room_and_rules_out_other_zones
 fn a_hold_that_began_for_another_purpose_stays_for_the_volume() {
     for purpose in ["Move", "Preemption", "Start", "Wait", "Binding"] {
         let mut site = waiting_for_volume(|_| false);
-        let mut hold = site.api.pods().find(|it| it.metadata.namespace == HOLDS).unwrap().clone();
-        let because = [(HELD_BECAUSE.into(), purpose.into())];
-        let others = hold.metadata.annotations.iter().filter(|(key, _)| *key != HELD_BECAUSE);
-        let others = others.map(|(key, value)| (key.clone(), value.clone()));
-        hold.metadata.annotations = others.chain(because).collect();
-        let event = site.api.update(hold);
-        site.see(event);
+        site.change_purpose(purpose);
         site.set(app("batch", "2"));
         // The node looks full until this pod has ended.
         site.set(rival("slow", "2").on("a1").terminating());
@@ -72,6 +77,26 @@ fn a_hold_that_began_for_another_purpose_stays_for_the_volume() {
         site.see(gone);
         site.pass(5 * SECOND);
         assert_eq!(site.shown_on("default", "db-0"), "a1", "{purpose}");
+    }
+}
+
+#[test]
+fn a_hold_of_an_earlier_leader_outlasts_the_node_of_its_volume() {
+    for is_deleted_first in [false, true] {
+        let mut site = waiting_for_volume(|_| false);
+        site.change_purpose("Preemption");
+        site.taint("a1");
+        site.deliver_zonal();
+        if is_deleted_first {
+            site.remove_node("a1");
+        }
+        site.change_leader();
+        site.pass(10 * SECOND);
+        if !is_deleted_first {
+            site.remove_node("a1");
+        }
+        site.pass(MINUTE);
+        assert_eq!(site.held_nodes(), ["a1"], "{is_deleted_first}");
     }
 }
 
@@ -114,6 +139,23 @@ fn a_hold_loses_only_its_nomination_while_the_member_does_not_fit() {
     site.delete("important");
     site.pass(10 * SECOND);
     assert_eq!((site.shown_on("default", "db-0"), site.shown_on("web", "batch")), ("a1", ""));
+}
+
+#[test]
+fn a_hold_gets_its_node_back_although_the_reply_to_the_withdrawal_is_lost() {
+    let mut site = waiting_for_volume(|_| false);
+    site.loses = |op| matches!(op, Op::Nominate { node, .. } if node.is_empty());
+    site.set(rival("important", "2").priority(100).on("a1"));
+    site.deliver_zonal();
+    site.pass(SECOND);
+    let mut hold = site.api.pods().find(|it| it.metadata.namespace == HOLDS).unwrap().clone();
+    hold.status.nominated_node_name = "".into();
+    let event = site.api.update(hold);
+    site.see(event);
+
+    site.set(rival("important", "2").priority(100).on("a1").terminating());
+    site.pass(SECOND);
+    assert_eq!(site.held_nodes(), ["a1"]);
 }
 
 /// A member is pending beside a full node, and nothing but its claim tells of an order.

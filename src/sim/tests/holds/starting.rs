@@ -128,10 +128,13 @@ fn a_hold_that_ends_before_its_pod_appears_is_not_taken_for_that_of_another_lead
 
     let creation = site.lost.remove(0);
     site.calls.clear();
-    site.carry_out(&creation);
-    site.pass(SECOND);
-    assert_eq!(holds(&site), ["db-0 d1 Start"]);
-    assert!(!site.calls.iter().any(is_creation), "the hold on d1 has lasted");
+    // A call that was repeated can land twice.
+    for _ in 0..2 {
+        site.carry_out(&creation);
+        site.pass(SECOND);
+        assert_eq!(holds(&site), ["db-0 d1 Start"]);
+        assert!(!site.calls.iter().any(is_creation), "the hold on d1 has lasted");
+    }
 }
 
 #[test]
