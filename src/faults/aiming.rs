@@ -74,7 +74,7 @@ impl World<'_> {
         }
     }
 
-    fn delete_namespace(&mut self, name: &Str) {
+    pub(super) fn delete_namespace(&mut self, name: &Str) {
         if !self.history.is_terminating(name) {
             let mut namespace = api::Namespace::default();
             namespace.metadata.name = name.clone();

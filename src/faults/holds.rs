@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use super::admission::DENIED;
-use super::claims;
+use super::claims::{self, SELECTED_NODE};
 use super::dice::Dice;
-use super::pods::is_hold;
+use super::disks::ZONAL;
+use super::pods::{ZONE, is_hold};
 use super::world::{ProcessEnd, World};
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::framework::ProfileError;
+use crate::model::{PodKey, Str};
 use crate::scheduler::{Op, RepairOp};
 use crate::sim::rules::new_pod;
 
@@ -63,6 +65,7 @@ impl World<'_> {
 
         while self.checker.broken.is_none() {
             self.excuse_waits();
+            self.delete_pods_with_endless_orders();
             let hold = self.history.pods.keys().find(|key| is_hold(key)).cloned();
             if hold.is_none() && self.now >= self.may_wait_until {
                 self.checker.checks.count_if("L9", self.checker.repair.counts.holds > 0);
@@ -78,5 +81,25 @@ impl World<'_> {
             self.run_until(self.now.plus(NEXT_LOOK))?;
         }
         Ok(())
+    }
+
+    /// A driver retries for ever if the selected node has lost its zone, and the hold rightly stays
+    /// for as long. So somebody deletes the pod.
+    fn delete_pods_with_endless_orders(&mut self) {
+        let has_no_zone = |name: &Str| {
+            let node = self.history.nodes.get(&PodKey::new("", name.clone()));
+            node.is_some_and(|node| !node.metadata.labels.contains_key(ZONE))
+        };
+        let is_endless = |key: PodKey| {
+            self.history.claims.get(&key).is_some_and(|claim| {
+                claim.spec.volume_name.is_empty()
+                    && claim.spec.storage_class_name.as_deref() == Some(ZONAL)
+                    && claim.metadata.annotations.get(SELECTED_NODE).is_some_and(has_no_zone)
+            })
+        };
+        let stuck = self.history.pods.iter().filter(|(_, pod)| claims::names(pod).any(is_endless));
+        for key in Vec::from_iter(stuck.map(|(key, _)| key.clone())) {
+            self.mark_deleted(&key);
+        }
     }
 }

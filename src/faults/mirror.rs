@@ -23,6 +23,10 @@ pub struct Mirror {
     pub claims: BTreeMap<PodKey, Arc<api::PersistentVolumeClaim>>,
     pub volumes: BTreeMap<PodKey, Arc<api::PersistentVolume>>,
     pub capacities: BTreeMap<PodKey, Arc<api::CsiStorageCapacity>>,
+    /// The namespaces that are being deleted. The model stores no others.
+    pub ending_namespaces: BTreeSet<Str>,
+    /// The names of the StatefulSets.
+    pub sets: BTreeSet<Str>,
     feeds: [MirroredFeed; Kind::WATCHED.len()],
     /// Pods from the answers to calls, which the scheduler has not read yet.
     answers: Vec<Arc<api::Pod>>,
@@ -157,6 +161,9 @@ impl Mirror {
                 (_, Some(StoredObject::Claim(claim))) => _ = self.claims.insert(key, claim),
                 (_, Some(StoredObject::Volume(volume))) => _ = self.volumes.insert(key, volume),
                 (_, Some(StoredObject::Capacity(one))) => _ = self.capacities.insert(key, one),
+                (Kind::StatefulSet, Some(_)) => _ = self.sets.insert(key.name),
+                (Kind::Namespace, Some(_)) => _ = self.ending_namespaces.insert(key.name),
+                (Kind::Namespace, None) => _ = self.ending_namespaces.remove(&key.name),
                 (Kind::Pod, None) => _ = self.pods.remove(&key),
                 (Kind::Node, None) => _ = self.nodes.remove(&key),
                 (Kind::PersistentVolumeClaim, None) => _ = self.claims.remove(&key),

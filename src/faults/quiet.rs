@@ -45,8 +45,9 @@ const WAITS_MAX: u32 = 12;
 /// The most times that a check waits for a scheduling attempt to end, and the length of each wait.
 const LOOKS_MAX: u32 = 3_000;
 const NEXT_LOOK: Duration = Duration::from_millis(5);
-/// A process that is asked to stop must end within this time.
-const STOPPED_WITHIN: Duration = Duration::from_secs(10);
+/// A process that is asked to stop must end within this time. It waits 5 s for its calls, and then
+/// has the renew deadline of 10 s to release its lease.
+const STOPPED_WITHIN: Duration = Duration::from_secs(15);
 /// The most turns per second that an idle process may take.
 const TURNS_PER_SECOND_MAX: u64 = 10;
 /// The length of the last phase of a run without databases. Quorate must then list nothing, and

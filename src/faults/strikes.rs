@@ -283,6 +283,7 @@ impl World<'_> {
         if jumps {
             host.skip_to(now);
             self.rival.clock_jumped = Some(now);
+            self.checker.note_clock_jump(seat);
         }
         self.inject(Fault::Clock, || format!("process {seat} at {permille} ‰, jump {jump:?}"));
         self.seats[seat].turn_at = None;

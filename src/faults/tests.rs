@@ -184,6 +184,41 @@ fn a_pod_that_takes_the_room_of_a_member_that_stops_slowly_breaks_a_promise() {
 }
 
 #[test]
+fn room_without_a_hold_breaks_a_promise_unless_its_member_cannot_return() {
+    fn drain(is_namespace_deleted: bool) -> Option<&'static str> {
+        play(three_hosts(Disk::Local, |_| {}), |world| {
+            if is_namespace_deleted {
+                world.delete_namespace(&"default".into());
+                world.run_until(at(2)).unwrap();
+            }
+            world.cordon(0);
+            world.run_until(at(40)).unwrap();
+            broken(world)
+        })
+    }
+    check_breaks(Bug::NoHoldForRestart, || drain(false), "S29");
+    assert_eq!(drain(true), None);
+}
+
+#[test]
+fn a_member_need_not_wait_if_its_siblings_already_share_the_only_open_host() {
+    let plan = three_hosts(Disk::Network, |all| {
+        let nodes = &mut all.databases[0].nodes;
+        nodes[2] = nodes[1].clone();
+    });
+    play(plan, |world| {
+        let mut small = world.plan.nodes[2].clone();
+        small.status.allocatable.clear();
+        world.write(Writer::Other, StoredObject::Node(Arc::new(small)), None);
+        plant(Some(Bug::NeverWait));
+        world.cordon(0);
+        world.run_until(at(20)).unwrap();
+        plant(None);
+        assert_eq!((&*node_of(world, "db-0"), broken(world)), ("node-1", None));
+    });
+}
+
+#[test]
 fn a_hold_without_a_member_may_outlast_min_ready_seconds_by_half_a_minute() {
     let check = |seconds: u64, expected: Option<&str>| {
         let slow = |all: &mut Workloads| all.databases[0].hazard = Some(Hazard::SlowStart);
@@ -265,6 +300,6 @@ fn a_process_that_stops_slowly_breaks_a_promise_when_it_ends() {
             assert_eq!(broken(world), expected);
         });
     };
-    check(10, None);
-    check(11, Some("L5"));
+    check(15, None);
+    check(16, Some("L5"));
 }

@@ -459,7 +459,8 @@ impl<'a> World<'a> {
         let is_accepted =
             |uid: &Str, node: &Str| self.extender.iter().all(|it| it.accepts(who, uid, node));
         self.checker.check_choices(who.seat, scheduler.time_of(own), is_accepted, &self.history);
-        if host.process.leads(own) {
+        self.checker.orders.end_old(scheduler.time_of(own), &self.history);
+        if host.process.leads(own) && host.process.is_synced() {
             self.checker.note_competitors(who.seat, &self.history, self.now);
         }
     }

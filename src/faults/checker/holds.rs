@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::Checker;
-use crate::api::hold::{HELD_NODE, HeldRoom, Purpose};
+use crate::api::hold::{HELD_NODE, HeldRoom};
 use crate::api::{Object as _, Pod};
 use crate::cache::{Cache, PodState};
 use crate::faults::history::{History, StoredObject, StoredWrite};
@@ -42,6 +42,10 @@ impl PreemptionRecord {
     /// The pods for which a process has kept room during its last turn, with their nodes.
     pub(super) fn promised(&self, process: usize) -> impl Iterator<Item = &(PodKey, Str)> {
         self.promised.get(&process).into_iter().flatten().flatten()
+    }
+
+    pub(super) fn is_denied(&self, member: &PodKey, node: &Str) -> bool {
+        self.denied.contains_key(&(member.clone(), node.clone()))
     }
 
     /// The holds on `node` whose room the process still keeps from `pod`, although the API server
@@ -96,15 +100,13 @@ impl Checker {
         self.forget_mended_flaws(process);
     }
 
-    /// Records that the API server has denied a hold. Quorate still keeps its own pods out of the
-    /// room of a member that restarts or has a new volume.
+    /// Records that the API server has denied a hold. Quorate still keeps its own pods out of
+    /// that room.
     pub(in crate::faults) fn note_denied_hold(&mut self, hold: Pod) {
         let Some(room) = HeldRoom::of(&hold) else { return };
         self.restarts.note_refused_hold(&room.member);
         self.orders.note_refused_hold(room.member.clone());
-        if matches!(room.purpose, Purpose::Restart | Purpose::Volume) {
-            self.preemption.denied.insert((room.member, room.node), hold);
-        }
+        self.preemption.denied.insert((room.member, room.node), hold);
     }
 
     /// Returns the nodes on which a process may be reserving room, each paired with the pod that

@@ -63,6 +63,11 @@ impl Checker {
         }
     }
 
+    /// Starts the counts of S23 again: a process notices only after a jump what has ended during it.
+    pub fn note_clock_jump(&mut self, process: usize) {
+        self.own_pods.renewals.retain(|(other, _), _| *other != process);
+    }
+
     /// Starts the time of a hold without a member again if a pod has come or gone down, which can
     /// happen between two renewals.
     pub(super) fn forget_mended_flaws(&mut self, process: usize) {

@@ -78,7 +78,7 @@ impl RestartRecord {
 impl Checker {
     /// Records what the leader knows after a turn, and checks that it leaves no room unprotected.
     pub fn note_competitors(&mut self, process: usize, history: &History, now: Instant) {
-        let Some(mirror) = self.mirrors.get(&process).filter(|it| it.is_listed()) else { return };
+        let Some(mirror) = self.mirrors.get(&process) else { return };
         let Some(workloads) = &self.repair.workloads else { return };
         let mut restarts = std::mem::take(&mut self.restarts.0);
         restarts.retain(|key, restart| {
@@ -129,7 +129,9 @@ impl Checker {
         let is_member = self.repair.workloads.iter().any(|all| all.database_of(new).is_some());
         let is_deleted = old.metadata.deletion_timestamp != new.metadata.deletion_timestamp;
         let has_place = !new.spec.node_name.is_empty() && claims::names(new).next().is_some();
-        if is_member && is_deleted && has_place && holds(new) && !self.orders.is_without_holds {
+        let is_denied = self.orders.is_without_holds
+            || self.preemption.is_denied(&write.key, &new.spec.node_name);
+        if is_member && is_deleted && has_place && holds(new) && !is_denied {
             self.restarts.0.insert(write.key.clone(), Restart::of(new));
         }
         if old.spec.node_name == new.spec.node_name {
@@ -220,8 +222,10 @@ impl Restart {
         let node = mirror.nodes.get(&PodKey::new("", name.clone()))?;
         let is_own = |pod: &api::Pod| pod.metadata.name == member.metadata.name;
         let goes_elsewhere = placed.iter().any(|it| is_own(it.pod) && it.node != name);
-        if goes_elsewhere || !is_node_ready(node) || mirror.stores().unready(member, node).is_some()
-        {
+        let can_return = is_node_ready(node)
+            && mirror.stores().unready(member, node).is_none()
+            && !mirror.ending_namespaces.contains(&member.metadata.namespace);
+        if goes_elsewhere || !can_return {
             return None;
         }
 

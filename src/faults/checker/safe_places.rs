@@ -18,12 +18,14 @@ use crate::faults::claims::{self, SELECTED_NODE};
 use crate::faults::history::{History, StoredObject, StoredWrite};
 use crate::faults::mirror::Mirror;
 use crate::faults::pods::{HOST, OURS, ZONE, is_hold};
-use crate::faults::scene::{PodOnNode, Scene, is_node_ready, is_up};
+use crate::faults::scene::{PodOnNode, ResourceSum, Scene, is_node_ready, is_up};
 use crate::faults::workloads::{Disk, TestedDatabase, Workloads};
 use crate::model::{CORDONED, PodKey, Str, later};
 
 /// The shortest wait is three minutes. It counts from a time without fractions of a second.
 const WAIT_MIN: Duration = Duration::from_secs(3 * 60 - 1);
+
+type Nodes<'a> = Vec<&'a api::Node>;
 
 #[derive(Debug, Default)]
 pub struct PlacementRecord {
@@ -48,6 +50,15 @@ struct Choice<'a> {
     chosen: &'a [(PodKey, Str)],
     /// The nodes on which the process keeps room for other pods.
     promised: Vec<&'a (PodKey, Str)>,
+}
+
+/// What the checker finds about the node that a process has chosen for a member.
+struct Judgement {
+    is_unsafe: bool,
+    /// Whether there was both an unsafe node and a safe one with room.
+    had_choice: bool,
+    /// If there was a better node: the report, and the name of that node.
+    fault: Option<(String, Str)>,
 }
 
 impl PlacementRecord {
@@ -87,32 +98,60 @@ impl Checker {
         }
 
         let Some([before, after]) = self.chosen.get(&process) else { return };
-        let new: Vec<_> = after.iter().filter(|choice| !before.contains(choice)).cloned().collect();
-        for (key, node) in new {
-            let Some(choice) = self.choice(process, &key, &workloads, history) else { continue };
-            let uid = &choice.member.metadata.uid;
-            let nodes = choice.mirror.nodes.values().map(|node| &**node);
-            let nodes = nodes.filter(|node| is_accepted(uid, &node.metadata.name));
-            let (safe, risky): (Vec<_>, Vec<_>) = nodes.partition(|node| choice.is_safe(node));
-            let refused = &self.placements.refused;
-            let is_refused = claims::names(choice.member).any(|claim| refused.contains(&claim));
-            let open = safe.iter().find(|node| !is_refused && choice.has_spare_room(node));
-            let cordoned = safe.iter().find(|node| choice.has_room_after_drain(node));
-            let cordoned = cordoned.filter(|_| self.must_wait(&choice, date));
-
-            let has_choice = open.is_some() && risky.iter().any(|node| choice.is_unsafe(node));
-            let better = open.map(|node| format!("{} has room", node.metadata.name));
-            let better = better.or(cordoned.map(|it| format!("{} is cordoned", it.metadata.name)));
-            let is_unsafe = choice.node(&node).is_some_and(|node| choice.is_unsafe(node));
-            let mut about: Vec<Str> = choice.database.member_keys().map(|key| key.name).collect();
-            about.extend(open.or(cordoned).map(|node| node.metadata.name.clone()));
-
-            self.checks.count_if("S28 room", has_choice);
-            if let Some(better) = better.filter(|_| is_unsafe) {
-                let text = format!("{key} goes to the unsafe {node}, although the safe {better}");
+        let new: Vec<_> = after.iter().filter(|choice| !before.contains(choice)).collect();
+        let mut findings = Vec::new();
+        for database in &workloads.databases {
+            let own = new.iter().filter(|(key, _)| database.member_keys().any(|it| it == *key));
+            let judged = own.map(|(key, node)| {
+                let choice = self.choice(process, key, &workloads, history)?;
+                Some(self.judge_choice(&choice, choice.node(node)?, date, &is_accepted))
+            });
+            findings.extend(judged.collect::<Option<Vec<_>>>().map(|all| (database, all)));
+        }
+        for (database, mut all) in findings {
+            self.checks.count_if("S28 room", all.iter().any(|it| it.had_choice));
+            // The order within a turn is not known. Only the last member on an unsafe node had to
+            // avoid it, so each must have had a better one.
+            all.retain(|it| it.is_unsafe);
+            let faults: Option<Vec<_>> = all.into_iter().map(|it| it.fault).collect();
+            if let Some((text, better)) = faults.into_iter().flatten().next() {
+                let about =
+                    Vec::from_iter(database.member_keys().map(|key| key.name).chain([better]));
                 self.report("S28", text, &Vec::from_iter(about.iter().map(|name| &**name)));
             }
         }
+    }
+
+    fn judge_choice(
+        &self,
+        choice: &Choice<'_>,
+        chosen: &api::Node,
+        date: Timestamp,
+        is_accepted: impl Fn(&Str, &Str) -> bool,
+    ) -> Judgement {
+        let nodes = choice.mirror.nodes.values().map(|node| &**node);
+        let nodes =
+            nodes.filter(|node| is_accepted(&choice.member.metadata.uid, &node.metadata.name));
+        let nodes: Vec<_> = nodes.collect();
+        let safe = || nodes.iter().filter(|node| choice.is_safe(node));
+
+        let refused = &self.placements.refused;
+        let is_refused = claims::names(choice.member).any(|claim| refused.contains(&claim));
+        let open = safe().find(|node| !is_refused && choice.has_spare_room(node));
+        let must_wait = self.must_wait(choice, date) && choice.is_made_unsafe(chosen, &nodes);
+        let cordoned = safe().find(|node| must_wait && choice.has_room_after_drain(node));
+
+        let better = open.map(|it| (it, "has room")).or(cordoned.map(|it| (it, "is cordoned")));
+        let fault = better.map(|(node, state)| {
+            let (key, chosen, name) =
+                (choice.member.key(), &chosen.metadata.name, &node.metadata.name);
+            (
+                format!("{key} goes to the unsafe {chosen}, although the safe {name} {state}"),
+                name.clone(),
+            )
+        });
+        let had_choice = open.is_some() && nodes.iter().any(|node| choice.is_unsafe(node));
+        Judgement { is_unsafe: choice.is_unsafe(chosen), had_choice, fault }
     }
 
     /// Counts a member that announces a wait while it has to wait for a cordoned node. Such a
@@ -129,7 +168,8 @@ impl Checker {
         self.checks.count_if("S28 cordon", waits);
     }
 
-    /// None if the pod is no member, or if a volume that is already ordered decides its node.
+    /// None if the pod is no member, if the process does not know its StatefulSet yet, or if a
+    /// volume that is already ordered decides the node.
     fn choice<'a>(
         &'a self,
         process: usize,
@@ -141,7 +181,9 @@ impl Checker {
         let member = mirror.pods.get(key)?;
         let database = workloads.database_of(member)?;
         let mut nodes = mirror.nodes.values();
-        if nodes.any(|node| mirror.stores().ordered_elsewhere(member, node).is_some()) {
+        if !mirror.sets.contains(&database.name)
+            || nodes.any(|node| mirror.stores().ordered_elsewhere(member, node).is_some())
+        {
             return None;
         }
         let promised = self.preemption.promised(process).filter(|(other, _)| other != key);
@@ -181,63 +223,77 @@ impl Choice<'_> {
     }
 
     fn is_unsafe(&self, node: &api::Node) -> bool {
-        self.is_fatal(node, |sibling| {
-            let key = sibling.key();
-            let staying = self.placed.iter().filter(|placed| {
-                placed.pod.key() == key
-                    && placed.pod.metadata.deletion_timestamp.is_none()
-                    && (!placed.doubtful
-                        || self.chosen.contains(&(key.clone(), placed.node.clone())))
-            });
-            staying.filter_map(|placed| self.node(placed.node)).collect()
-        })
+        let places = self.places(Self::sure_places);
+        self.levels().any(|level| left(&places, node, level) < self.database.needed)
     }
 
     fn is_safe(&self, node: &api::Node) -> bool {
-        !self.is_fatal(node, |sibling| {
-            let key = sibling.key();
-            let placed = self.placed.iter().filter(|placed| placed.pod.key() == key);
-            let promised = self.promised.iter().filter(|(other, _)| *other == key);
-            let names = placed.map(|placed| placed.node).chain(promised.map(|(_, node)| node));
-            let mut places: Vec<_> = names.filter_map(|name| self.node(name)).collect();
+        let places = self.places(Self::possible_places);
+        self.levels().all(|level| left(&places, node, level) >= self.database.needed)
+    }
 
-            // A volume that only some nodes reach takes its member back to one of them.
-            let stores = self.mirror.stores();
-            let reaching = self.mirror.nodes.values().map(|node| &**node).filter(|node| {
-                stores.hopeless(sibling, node).or(stores.ordered_elsewhere(sibling, node)).is_none()
-            });
-            let reaching: Vec<_> = reaching.collect();
-            if reaching.len() < self.mirror.nodes.len() {
-                places.extend(reaching);
-            }
-            places
+    /// Whether a wait could prevent something: only with the member does a domain of `node` stop
+    /// the database, and the siblings and the usable ones among `nodes` have enough domains.
+    fn is_made_unsafe(&self, node: &api::Node, nodes: &[&api::Node]) -> bool {
+        let [sure, possible] = [Self::sure_places, Self::possible_places].map(|of| self.places(of));
+        let usable = nodes.iter().filter(|node| {
+            node.spec.taints.iter().all(|taint| taint.key == CORDONED)
+                && self.mirror.stores().hopeless(self.member, node).is_none()
+                && ResourceSum::of_pod(self.member).fits(ResourceSum::of_node(node))
+        });
+        let usable: Vec<&api::Node> = usable.chain(sure.iter().flatten()).copied().collect();
+        self.levels().any(|level| {
+            let is_just_short = |places| left(places, node, level) + 1 == self.database.needed;
+            is_just_short(&sure) && is_just_short(&possible) && self.are_enough(&usable, level)
         })
     }
 
-    /// Whether the loss of `node` or of its zone would stop the database, with the member there and
-    /// each sibling at its `places`. Hosts or zones are left out if the cluster has too few of them
-    /// for any safe placement.
-    fn is_fatal<'a>(
-        &'a self,
-        node: &api::Node,
-        places: impl Fn(&api::Pod) -> Vec<&'a api::Node>,
-    ) -> bool {
-        let TestedDatabase { size, needed, .. } = *self.database;
-        let siblings = (0..size).map(|ordinal| self.database.member(ordinal));
+    /// The nodes of each sibling.
+    fn places<'a>(&'a self, of: fn(&'a Self, &api::Pod) -> Nodes<'a>) -> Vec<Nodes<'a>> {
+        let siblings = (0..self.database.size).map(|ordinal| self.database.member(ordinal));
         let siblings = siblings.filter(|other| other.metadata.name != self.member.metadata.name);
-        let places: Vec<_> = siblings.map(|sibling| places(&sibling)).collect();
+        siblings.map(|sibling| of(self, &sibling)).collect()
+    }
 
-        [ZONE, HOST].into_iter().any(|level| {
-            let domains = self.mirror.nodes.values().map(|node| node.metadata.labels.get(level));
-            let domains: BTreeSet<Option<&Str>> = domains.collect();
-            let is_near = |other: &&api::Node| {
-                other.metadata.labels.get(level) == node.metadata.labels.get(level)
-            };
-            let lost = 1 + places.iter().filter(|nodes| nodes.iter().any(is_near)).count();
-            !domains.contains(&None)
-                && domains.len() * (size - needed) >= size
-                && size - lost < needed
-        })
+    fn sure_places(&self, sibling: &api::Pod) -> Nodes<'_> {
+        let key = sibling.key();
+        let staying = self.placed.iter().filter(|placed| {
+            placed.pod.key() == key
+                && placed.pod.metadata.deletion_timestamp.is_none()
+                && (!placed.doubtful || self.chosen.contains(&(key.clone(), placed.node.clone())))
+        });
+        staying.filter_map(|placed| self.node(placed.node)).collect()
+    }
+
+    fn possible_places(&self, sibling: &api::Pod) -> Nodes<'_> {
+        let key = sibling.key();
+        let placed = self.placed.iter().filter(|placed| placed.pod.key() == key);
+        let promised = self.promised.iter().filter(|(other, _)| *other == key);
+        let names = placed.map(|placed| placed.node).chain(promised.map(|(_, node)| node));
+        let mut places: Vec<_> = names.filter_map(|name| self.node(name)).collect();
+
+        // A volume that only some nodes reach takes its member back to one of them.
+        let stores = self.mirror.stores();
+        let reaching = self.mirror.nodes.values().map(|node| &**node).filter(|node| {
+            stores.hopeless(sibling, node).or(stores.ordered_elsewhere(sibling, node)).is_none()
+        });
+        let reaching: Vec<_> = reaching.collect();
+        if reaching.len() < self.mirror.nodes.len() {
+            places.extend(reaching);
+        }
+        places
+    }
+
+    /// Zones and hosts, unless the cluster has too few of them for any safe placement.
+    fn levels(&self) -> impl Iterator<Item = &'static str> {
+        let nodes: Vec<_> = self.mirror.nodes.values().map(|node| &**node).collect();
+        [ZONE, HOST].into_iter().filter(move |level| self.are_enough(&nodes, level))
+    }
+
+    fn are_enough(&self, nodes: &[&api::Node], level: &str) -> bool {
+        let TestedDatabase { size, needed, .. } = *self.database;
+        let domains = BTreeSet::from_iter(nodes.iter().map(|node| node.metadata.labels.get(level)));
+        !domains.contains(&None) && domains.len() * (size - needed) >= size
     }
 
     /// Whether the member fits on the node without taking the room of another pending pod that fits
@@ -315,4 +371,11 @@ impl Choice<'_> {
             || (0..self.database.size).any(has_volume);
         may_have_data && up < self.database.needed
     }
+}
+
+/// How many siblings are left if the domain of `node` is lost.
+fn left(places: &[Nodes<'_>], node: &api::Node, level: &str) -> usize {
+    let domain = node.metadata.labels.get(level);
+    let is_far = |other: &&api::Node| other.metadata.labels.get(level) != domain;
+    places.iter().filter(|nodes| nodes.iter().all(is_far)).count()
 }

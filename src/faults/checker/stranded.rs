@@ -7,6 +7,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
+
+use jiff::Timestamp;
 
 use super::Checker;
 use crate::api::{self, Object as _};
@@ -15,7 +18,10 @@ use crate::faults::history::{History, StoredObject, StoredWrite};
 use crate::faults::pods::FOREIGN;
 use crate::faults::scene::{PodOnNode, ResourceSum, Scene, holds};
 use crate::framework::Write;
-use crate::model::{PodKey, Str};
+use crate::model::{PodKey, Str, later};
+
+/// How long the room is kept once the volume exists.
+const KEPT_FOR: Duration = Duration::from_secs(15 * 60);
 
 /// The volumes that Quorate has ordered for pods that are still pending.
 #[derive(Debug, Default)]
@@ -48,6 +54,8 @@ struct VolumeOrder {
     /// The uids of the pods that were bound to the node later, while the member still fitted beside
     /// them, or had no room without them either. A hold does not keep such pods out.
     harmless: BTreeSet<Str>,
+    /// When the claim got its volume, by the slowest clock.
+    fulfilled: Option<Timestamp>,
 }
 
 impl OrderRecord {
@@ -57,6 +65,16 @@ impl OrderRecord {
 
     pub fn note_late_binding(&mut self, uid: &Str) {
         self.late.insert(uid.clone());
+    }
+
+    /// Ends the promise for each volume that is 15 minutes old by a process's clock, which can jump.
+    pub fn end_old(&mut self, date: Timestamp, history: &History) {
+        self.open.retain(|claim, order| {
+            if has_volume(claim, history) {
+                order.fulfilled = Some(order.fulfilled.map_or(date, |time| time.min(date)));
+            }
+            order.fulfilled.is_none_or(|time| date < later(time, KEPT_FOR))
+        });
     }
 
     /// Whether Quorate is to blame if the pod `rival` takes the member's room. Quorate is to blame
@@ -153,12 +171,9 @@ impl Checker {
             }
             _ => return,
         }
-        let has_volume = |claim: &PodKey| {
-            history.claims.get(claim).is_some_and(|claim| !claim.spec.volume_name.is_empty())
-        };
         self.orders.open.retain(|_, order| order.pending_pod(history).is_some());
 
-        let mut fulfilled = self.orders.open.iter().filter(|(claim, _)| has_volume(claim));
+        let mut fulfilled = self.orders.open.iter().filter(|(claim, _)| has_volume(claim, history));
         let found = fulfilled.find_map(|(_, order)| {
             let takers = self.orders.takers(order, order.pending_pod(history)?, history)?;
             Some((order.pod.clone(), order.node.clone(), takers))
@@ -216,6 +231,7 @@ impl Checker {
             offered,
             was_full,
             harmless: BTreeSet::new(),
+            fulfilled: None,
         })
     }
 }
@@ -229,6 +245,10 @@ impl VolumeOrder {
                 && !history.is_terminating(&self.pod.namespace)
         })
     }
+}
+
+fn has_volume(claim: &PodKey, history: &History) -> bool {
+    history.claims.get(claim).is_some_and(|claim| !claim.spec.volume_name.is_empty())
 }
 
 /// Whether the claim or the volume still has the version that `write` requires. This is false if
