@@ -142,11 +142,16 @@ fn a_member_that_does_not_wait_for_its_drained_host_breaks_a_promise() {
 #[test]
 fn a_member_that_shares_a_host_beside_a_free_one_breaks_a_promise() {
     let run = || {
-        let mut plan = three_hosts(Disk::Network, |all| all.databases[0].nodes.clear());
+        // Without claims, no driver can refuse the safe host.
+        let mut plan = three_hosts(Disk::EmptyDir, |all| all.databases[0].nodes.clear());
         // An even load speaks against this host.
         let other = pod("other").uid("other").scheduler_name(FOREIGN).requests(&[("cpu", "3")]);
         plan.pods.push(other.on("node-2").build());
+        let set = Arc::new(plan.workloads.as_ref().unwrap().databases[0].stateful_set());
         play(plan, |world| {
+            // The process knows the size of the database before it sees a pod.
+            world.write(Writer::Other, StoredObject::StatefulSet(set), None);
+            world.run_until(at(5)).unwrap();
             world.control(ControllerAct::CreateDatabase(0));
             world.run_until(at(200)).unwrap();
             broken(world)

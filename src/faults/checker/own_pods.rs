@@ -63,7 +63,7 @@ impl Checker {
         }
     }
 
-    /// Starts the counts of S23 again: a process notices only after a jump what has ended during it.
+    /// Starts the counts of S23 again: a process sees only after a jump what has ended during it.
     pub fn note_clock_jump(&mut self, process: usize) {
         self.own_pods.renewals.retain(|(other, _), _| *other != process);
     }

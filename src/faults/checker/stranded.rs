@@ -67,7 +67,7 @@ impl OrderRecord {
         self.late.insert(uid.clone());
     }
 
-    /// Ends the promise for each volume that is 15 minutes old by a process's clock, which can jump.
+    /// Ends the promise for volumes that are 15 minutes old by a process's clock, which can jump.
     pub fn end_old(&mut self, date: Timestamp, history: &History) {
         self.open.retain(|claim, order| {
             if has_volume(claim, history) {

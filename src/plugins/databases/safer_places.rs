@@ -36,19 +36,13 @@ pub(super) fn safer_places(
     let definition = &crowded.first()?.membership.definition;
 
     let usable = soon_usable_nodes(pod, view);
-    // A domain that has another member counts, even if this pod could not go there.
-    let mut counted = usable.clone();
-    for group in &crowded {
-        let group = view.group(&group.membership.key);
-        group.voters().for_each(|member| counted.insert(member.node));
-    }
+    let counted = with_hosts_of(&crowded, &usable, view);
     let mut limits = DomainLimits::with(pod, view, memo, kind, &counted);
     let safer =
         |limits: &DomainLimits| usable.iter().filter(|other| limits.prefer(*other, node)).collect();
     let mut nodes: NodeSet = safer(&limits);
 
     let cordoned = cordoned_free_hosts(&crowded, node, &usable, &limits, view);
-
     let mut zones = helpful_zones(pod, view, &crowded, node, &counted);
 
     // Find the level to which new volumes will tie the pod. Narrower levels can be ignored: with a
@@ -129,6 +123,15 @@ fn crowded_groups<'a>(
         Others { membership, units: Units::beside(&pod.uid, membership, &group), levels }
     });
     groups.filter(|group| group.is_crowded_at(node, domains)).collect()
+}
+
+/// Adds the nodes of the other members. Their domains count, even if the pod could not go there.
+fn with_hosts_of(groups: &[Others<'_>], nodes: &NodeSet, view: &View<'_>) -> NodeSet {
+    let mut nodes = nodes.clone();
+    for group in groups {
+        view.group(&group.membership.key).voters().for_each(|member| nodes.insert(member.node));
+    }
+    nodes
 }
 
 /// Returns the zones that may get their first node for the pod. Returns no zones if none of the
