@@ -55,9 +55,7 @@ pub(super) fn safer_places(
         out_of_reach = safer(&limits);
 
         let (tipped, mut gaining) = gains(&crowded, level, &domains, node, &out_of_reach);
-        if tipped == 0 {
-            zones.clear();
-        }
+        zones.retain(|_| tipped > 0);
         // An existing zone without a member is as safe as a zone that is expected to get a node, so
         // its nodes are worth waiting for too.
         if !zones.is_empty() {
