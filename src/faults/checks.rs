@@ -35,7 +35,7 @@ const CHECKS: &[(&str, &[Needs], &str)] = {
         ("S9", &[], "an audit is completed"),
         ("S10", &[], "a bound claim is written"),
         ("S11", &[], "a pod with claims is sent"),
-        ("S12", &[AllFaults], "a claim is assigned whose pod has been sent to a node before"),
+        ("S12", &[AllFaults, Defaults], "a claim is assigned after its pod was sent to a node"),
         ("S13", &[], "a claim is assigned whose driver reports its capacity"),
         ("S14", &[], "a victim is marked or deleted"),
         ("S15", &[], "a member is preempted or evicted"),
