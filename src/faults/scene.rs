@@ -301,6 +301,16 @@ fn tolerates(pod: &api::Pod, taint: &crate::model::Taint) -> bool {
     })
 }
 
+/// Whether the node has the resources for the pod beside these other pods.
+pub(super) fn fits<'a>(
+    pod: &api::Pod,
+    node: &api::Node,
+    beside: impl Iterator<Item = &'a api::Pod>,
+) -> bool {
+    let needed = beside.map(ResourceSum::of_pod).fold(ResourceSum::of_pod(pod), ResourceSum::plus);
+    needed.fits(ResourceSum::of_node(node))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

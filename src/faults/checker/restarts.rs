@@ -15,7 +15,7 @@ use crate::faults::claims;
 use crate::faults::history::{History, StoredObject, StoredWrite, Writer};
 use crate::faults::mirror::Mirror;
 use crate::faults::pods::{FOREIGN, OURS, is_hold};
-use crate::faults::scene::{PodOnNode, ResourceSum, holds, is_node_ready};
+use crate::faults::scene::{PodOnNode, fits, holds, is_node_ready};
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::RepairOp;
 use crate::sim::rules::new_pod;
@@ -261,9 +261,4 @@ impl Restart {
         });
         Some(competitors.map(|(_, pod)| pod.metadata.uid.clone()).collect())
     }
-}
-
-fn fits<'a>(pod: &api::Pod, node: &api::Node, beside: impl Iterator<Item = &'a api::Pod>) -> bool {
-    let needed = beside.map(ResourceSum::of_pod).fold(ResourceSum::of_pod(pod), ResourceSum::plus);
-    needed.fits(ResourceSum::of_node(node))
 }

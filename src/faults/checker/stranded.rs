@@ -16,7 +16,7 @@ use crate::api::{self, Object as _};
 use crate::faults::claims;
 use crate::faults::history::{History, StoredObject, StoredWrite};
 use crate::faults::pods::FOREIGN;
-use crate::faults::scene::{PodOnNode, ResourceSum, Scene, holds};
+use crate::faults::scene::{PodOnNode, ResourceSum, Scene, fits, holds};
 use crate::framework::Write;
 use crate::model::{PodKey, Str, later};
 
@@ -105,10 +105,8 @@ impl OrderRecord {
         let staying = there.filter(|pod| {
             pod.metadata.deletion_timestamp.is_none() && !self.is_avoidable(order, member, pod)
         });
-        let taken = staying.map(|pod| ResourceSum::of_pod(pod));
-        let needed = taken.fold(ResourceSum::of_pod(member), ResourceSum::plus);
         let node = nodes.get(&PodKey::new("", order.node.clone()));
-        node.is_some_and(|node| !needed.fits(ResourceSum::of_node(node)))
+        node.is_some_and(|node| !fits(member, node, staying.map(|pod| &**pod)))
     }
 
     /// The names of the other scheduler's pods that strand the member and that Quorate could have
