@@ -21,7 +21,7 @@ use jiff::Timestamp;
 
 pub(crate) use self::landing::{Landing, TieBreaker};
 use self::need::Ahead;
-pub(crate) use self::need::{is_needed, may_have_run, new_until};
+pub(crate) use self::need::{is_behind, is_needed, may_have_run, new_until};
 pub(crate) use self::room::{Obstacle, Room, closed_nodes, is_about_to_open, without_new_claims};
 use self::rule::Facts;
 pub(crate) use self::rule::{LONG_WAIT, SHORT_WAIT};

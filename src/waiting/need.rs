@@ -91,6 +91,11 @@ impl Ahead {
     }
 }
 
+/// Whether a member has waited for a node, and would lose writes if it took over now.
+pub(crate) fn is_behind(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
+    pod.template.wait.is_some() && returning_ahead(pod, view, domains).is_some()
+}
+
 /// The restarting siblings that have writes which a pending member with data lacks, if that member
 /// would take over without them. None if it would not: a quorum keeps all writes, or a member that
 /// is up to date still works.

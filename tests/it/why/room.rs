@@ -70,6 +70,36 @@ fn why_knows_the_wait_of_a_drained_member() {
 }
 
 #[test]
+fn why_does_not_replace_the_pod_of_a_replica_that_would_then_overtake_its_primary() {
+    let check = |has_waited: bool| {
+        let mut dump = Dump::case("02-zalando-pdb")
+            .without(&["keycloak-db-2", "PodDisruptionBudget", "postgresql"])
+            .with("PersistentVolume", |it| it["spec"]["nodeAffinity"] = json!(null));
+        let selector = json!({"disk": "fast"});
+        let set = dump.get("StatefulSet", "");
+        set["metadata"]["ownerReferences"] = json!([]);
+        set["spec"]["replicas"] = json!(2);
+        set["spec"]["podManagementPolicy"] = json!("Parallel");
+        set["spec"]["template"]["spec"]["nodeSelector"] = selector.clone();
+        for name in ["keycloak-db-0", "keycloak-db-1"] {
+            dump.make_pending(name);
+            dump.get("Pod", name)["spec"]["nodeSelector"] = selector.clone();
+        }
+        let replica = &mut dump.get("Pod", "keycloak-db-1")["metadata"];
+        let time = "2026-03-01T12:00:00Z";
+        let wait = json!({"uid": replica["uid"], "since": time, "until": time, "from": "w2"});
+        if has_waited {
+            replica["annotations"] = json!({"quorate.dev/wait": wait.to_string()});
+        }
+        dump.ask("why ie-apps/keycloak-db-1")
+            .says_if(has_waited, "keycloak-db-1 is behind its primary")
+            .says_if(!has_waited, "kubectl patch");
+    };
+    check(false);
+    check(true);
+}
+
+#[test]
 fn why_names_a_required_level_that_keeps_a_member_from_free_room() {
     let mut dump = beside_full_zone("");
     dump.0.push(json!({
