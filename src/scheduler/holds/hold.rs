@@ -292,11 +292,12 @@ pub(super) fn follow<'a>(
 /// A restarting or waiting member gets room only if it still fits, or two holds would block each
 /// other from the last free place. Members with a pending pod go first. A member that has already
 /// lost its room goes later, so that it does not take the room of another member. So does one with
-/// a new volume, which has no data yet.
+/// a new volume, which has no data yet. Last comes a member that only waits for a safer node.
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
     holds.sort_by_cached_key(|hold| {
-        (hold.volume_until.is_some(), hold.is_displaced, hold.heir(cache).is_none())
+        let yields = hold.room.properties().is_fallback && hold.volume_until.is_none();
+        (yields, hold.volume_until.is_some(), hold.is_displaced, hold.heir(cache).is_none())
     });
 
     let mut counted: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();

@@ -93,13 +93,10 @@ impl Holds {
 
             let hands_over = second == Some(HoldState::Pending) && orders.keeps_room(pod_name);
             let is_nominated = hands_over || matches!(barrier, Barrier::Full);
-            let first = match hold.is_raised() {
-                true => {
-                    let rank = Rank { class: priority_class, priority: RAISED_PRIORITY };
-                    orders.add(&hold.name_of_pod(true), room, model, rank, is_nominated)
-                }
-                false => orders.add(pod_name, room, model, rank_of(model), is_nominated),
-            };
+            let raised = Rank { class: priority_class, priority: RAISED_PRIORITY };
+            let rank = if hold.is_raised() { raised } else { rank_of(model) };
+            let name = hold.name_of_pod(hold.is_raised());
+            let first = orders.add(&name, room, model, rank, is_nominated);
 
             // Check both pods: while the hold's priority changes, the old pod still keeps the room.
             let is_kept = orders.is_watched(pod_name, &room.node)

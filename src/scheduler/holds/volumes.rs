@@ -49,12 +49,14 @@ impl Scheduler {
         }
 
         let was_kept = hold.ordered_until.or(hold.volume_until).is_some() || *purpose == Volume;
-        let is_new = was_kept || node_of_new_volume(pod, view) == Some(node);
+        let stated = new_until(pod, view).map(|time| self.instant_of(time));
+        // No claim names the node of a local volume, so only the hold knows a deleted one.
+        let is_deleted = view.snapshot().node(node).is_none() && stated > Some(now);
+        let is_new = was_kept || is_deleted || node_of_new_volume(pod, view) == Some(node);
         let may_get = || ordered_for == Some(node) || self.binder.may_have_ordered(pod, view);
         let is_tied = is_new && (has_volume_on(pod, node, view) || may_get());
         // The objects may state no time, or that of a volume which was filled under another claim.
         let seen = hold.ordered_until.map(|time| time.plus(LONG_WAIT));
-        let stated = new_until(pod, view).map(|time| self.instant_of(time));
         let end = seen.max(stated).unwrap_or(hold.since.plus(LONG_WAIT));
         (is_tied && now < end).then_some(end)
     }

@@ -101,6 +101,45 @@ fn a_hold_of_an_earlier_leader_outlasts_the_node_of_its_volume() {
 }
 
 #[test]
+fn a_hold_of_an_earlier_leader_outlasts_the_node_of_a_local_volume_that_no_claim_names() {
+    let mut site = waiting_for_volume(|_| false);
+    site.change_purpose("Preemption");
+    site.taint("a1");
+    let created = site.ago(0);
+    let disk = volume("disk").class("disks").of("data-0", "data-0").reached_from(HOST, &["a1"]);
+    site.see(Event::upsert(disk.build()));
+    let data = claim("data-0").class("disks").bound_to("disk").version("9");
+    site.see(Event::upsert(data.with(|it| it.metadata.creation_timestamp = created).build()));
+    site.remove_node("a1");
+    site.change_leader();
+    site.pass(MINUTE);
+    assert_eq!(site.held_nodes(), ["a1"]);
+}
+
+#[test]
+fn the_second_choice_of_a_waiting_member_does_not_take_the_room_at_a_new_volume() {
+    let mut site = waiting_for_volume(|_| false);
+    site.taint("a1");
+    site.set(with_disk(1));
+    site.pass(SECOND);
+    let mut other = site.api.pods().find(|it| it.metadata.namespace == HOLDS).unwrap().clone();
+    other.metadata.name = "hold-of-db-1".into();
+    other.metadata.uid = "hold-of-db-1".into();
+    let changed = other.metadata.annotations.iter().map(|(key, value)| match &**key {
+        HELD_BECAUSE => (key.clone(), "Wait".into()),
+        _ => (key.clone(), value.replace("db-0", "db-1").into()),
+    });
+    other.metadata.annotations = changed.collect();
+    let event = site.api.update(other);
+    site.see(event);
+
+    site.loses = |op| matches!(op, Op::Nominate { node, .. } if !node.is_empty());
+    site.change_leader();
+    site.pass(SECOND);
+    assert!(holds(&site).contains(&"db-0 a1 Volume".to_owned()), "{:?}", holds(&site));
+}
+
+#[test]
 fn a_member_that_looks_elsewhere_keeps_the_node_of_its_volume() {
     let check = |case: &str, elsewhere: fn(&mut Site)| {
         let mut site = Site::with_one_node("3");
