@@ -5,7 +5,6 @@ use std::time::Duration;
 use super::admission::DENIED;
 use super::claims::{self, SELECTED_NODE};
 use super::dice::Dice;
-use super::disks::ZONAL;
 use super::pods::{ZONE, is_hold};
 use super::world::{ProcessEnd, World};
 use crate::api::hold::{HeldRoom, Purpose};
@@ -93,7 +92,6 @@ impl World<'_> {
         let is_endless = |key: PodKey| {
             self.history.claims.get(&key).is_some_and(|claim| {
                 claim.spec.volume_name.is_empty()
-                    && claim.spec.storage_class_name.as_deref() == Some(ZONAL)
                     && claim.metadata.annotations.get(SELECTED_NODE).is_some_and(has_no_zone)
             })
         };

@@ -96,7 +96,11 @@ pub fn flapped(node: &api::Node, dice: &mut Dice) -> Option<api::Node> {
         0 => return None,
         1 => node.spec.unschedulable = !node.spec.unschedulable,
         2 if node.spec.taints.is_empty() => node = tainted(node, FLAP),
-        2 => node.spec.taints.clear(),
+        2 => {
+            node.spec.taints.clear();
+            // The API has these times only inside the taints.
+            node.spec.taint_times.clear();
+        }
         3 => node = relabelled(node, ZONE, &format!("zone-{}", dice.range(0, 2))),
         4 => {
             let disk = if dice.permille(500) { "ssd" } else { "hdd" };

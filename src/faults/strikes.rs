@@ -256,6 +256,7 @@ impl World<'_> {
             return;
         };
         self.tell(|| format!("process {seat} goes on"));
+        self.checker.note_clock_jump(seat);
         let now = self.now;
         self.seats[seat].host.iter_mut().for_each(|host| host.skip_to(now));
         for what in held {

@@ -108,6 +108,7 @@ impl<'a> Search<'a> {
             let others: Vec<_> = others.filter_map(|pod| node_of(self.history, pod)).collect();
             let mut targets = self.history.nodes.values().map(|node| &**node).filter(|node| {
                 !others.contains(node)
+                    && node.metadata.labels.contains_key(ZONE)
                     && survives_any_zone(database, others.iter().copied().chain([*node]))
                     && self.history.stores().hopeless(member, node).is_none()
             });

@@ -63,7 +63,8 @@ impl Checker {
         }
     }
 
-    /// Starts the counts of S23 again: a process sees only after a jump what has ended during it.
+    /// Starts the counts of S23 again: a process sees only after a jump of its clock, or after a
+    /// pause, what has ended in that time.
     pub fn note_clock_jump(&mut self, process: usize) {
         self.own_pods.renewals.retain(|(other, _), _| *other != process);
     }

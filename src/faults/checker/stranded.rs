@@ -51,8 +51,9 @@ struct VolumeOrder {
     /// Whether the process already knew, when it ordered the volume, that the pod no longer fitted
     /// on the node.
     was_full: bool,
-    /// The uids of the pods that were bound to the node later, while the member still fitted beside
-    /// them, or had no room without them either. A hold does not keep such pods out.
+    /// The uids of the pods that the process did not know on the node, and that were bound while
+    /// the member still fitted beside them, or had no room without them either. A hold does not
+    /// keep such pods out.
     harmless: BTreeSet<Str>,
     /// When the claim got its volume, by the slowest clock.
     fulfilled: Option<Timestamp>,
@@ -217,9 +218,16 @@ impl Checker {
 
         let placed = self.placed(process, &uid, mirror, history);
         let there = placed.iter().filter(|placed| *placed.node == node);
-        let known = there.map(|placed| placed.pod.metadata.uid.clone()).collect();
+        let known: BTreeSet<Str> = there.map(|placed| placed.pod.metadata.uid.clone()).collect();
         let taken = Scene { nodes: &mirror.nodes, placed }.taken(&node);
         let was_full = !taken.plus(ResourceSum::of_pod(pod)).fits(offered);
+
+        // A pod can be bound beside the member's hold just before the process sees it.
+        let bound = || history.pods.values().filter(|it| it.spec.node_name == node && holds(it));
+        let real = history.nodes.get(&PodKey::new("", node.clone()));
+        let has_room = real.is_some_and(|real| fits(pod, real, bound().map(|it| &**it)));
+        let unseen = bound().map(|it| it.metadata.uid.clone()).filter(|it| !known.contains(it));
+        let harmless = unseen.filter(|_| has_room).collect();
         Some(VolumeOrder {
             process,
             pod: pod.key(),
@@ -228,7 +236,7 @@ impl Checker {
             known,
             offered,
             was_full,
-            harmless: BTreeSet::new(),
+            harmless,
             fulfilled: None,
         })
     }
