@@ -59,6 +59,7 @@ mod evictions;
 mod extension;
 mod faults;
 mod fix;
+mod gallery;
 #[cfg(feature = "kubernetes")]
 mod holds;
 #[cfg(all(feature = "kubernetes", target_os = "linux"))]
