@@ -97,6 +97,7 @@ impl Need {
         if terms.applies == Applies::Always {
             terms.backends.extend(base.terms.backends.iter().cloned());
         }
+        terms.needs_no_budget |= base.terms.needs_no_budget;
         terms.restart = base.terms.restart.or(terms.restart);
         terms.apart_by = base.terms.apart_by.clone().or(terms.apart_by);
 

@@ -6,9 +6,9 @@ use super::rule::Rule;
 use super::terms::Terms;
 use crate::api::operators::listed_kinds;
 
-/// Returns the hard-coded `Terms` for the presets `redis-ot` and `kubeblocks`, and default ones for
-/// all others. If `rule` differs from the built-in preset's rule, the user has replaced that
-/// preset, so the default is returned too.
+/// Returns the hard-coded `Terms` of a few presets, and default ones for all others. If `rule`
+/// differs from the built-in preset's rule, the user has replaced that preset, so terms about the
+/// rule do not apply.
 pub(super) fn terms(preset: &str, rule: Rule) -> Terms {
     match (preset, rule) {
         ("redis-ot", Rule::Copies { factor: 2, needed: 1 }) => {
@@ -17,6 +17,8 @@ pub(super) fn terms(preset: &str, rule: Rule) -> Terms {
         ("kubeblocks", Rule::Majority) => {
             Terms { promoted_engines: &["postgresql", "redis"], ..Terms::default() }
         }
+        // The operator's members wait for each other in a hook.
+        ("rabbitmq", _) => Terms { needs_no_budget: true, ..Terms::default() },
         _ => Terms::default(),
     }
 }

@@ -46,6 +46,8 @@ pub(crate) struct Terms {
     /// The names of the engines whose replicas the operator promotes. If the pod runs one of them
     /// as a primary with replicas, one surviving member is enough, whatever the preset's rule says.
     pub promoted_engines: &'static [&'static str],
+    /// Whether an upgrade of the nodes may go ahead although it interrupts these pods.
+    pub needs_no_budget: bool,
 }
 
 /// How settings change the number of members that the rule needs.

@@ -1,19 +1,20 @@
 //! How all replica groups of a cluster stand. Reports, metrics and statuses only render this.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use serde::Serialize;
 
 use super::availability::State;
+use super::census::Census;
 use super::domains::FailureDomains;
 use super::map::{DECLARED, StoppingDomains, stops_without};
-use super::promoters::Promoters;
 use super::risk::{GroupHosts, Losses, PairRisk, Risk};
 use super::standing::GroupStanding;
 use super::stops::{Rating, Stops};
 use crate::groups::{self, GroupKey};
 use crate::model::Str;
-use crate::snapshot::{Group, NodeIndex, NodeSet, View};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
 /// All groups, and what they come to together.
 #[derive(Debug)]
@@ -21,6 +22,7 @@ pub struct ClusterStanding<'a> {
     /// By namespace, cluster and part.
     pub groups: Vec<GroupStanding<'a>>,
     pub totals: Totals,
+    census: Census,
 }
 
 /// What groups come to together. They are added one by one, so that a survey can pause between any
@@ -70,6 +72,7 @@ pub struct PrimarySpread {
 pub struct Survey {
     /// The last group that was counted.
     last: Option<GroupKey>,
+    census: Census,
     totals: Totals,
 }
 
@@ -93,29 +96,37 @@ impl<'a> ClusterStanding<'a> {
         namespace: Option<&str>,
         state: State,
     ) -> Self {
-        let selected = view.snapshot().selected.as_ref();
-        let is_asked = |key: &&GroupKey| {
-            namespace.is_none_or(|namespace| *key.namespace == *namespace)
-                && !view.snapshot().groups().is_left_out(key)
-                && selected.is_none_or(|selected| selected.contains(&key.database()))
-        };
-        let rendered = &view.snapshot().rendered;
-        let is_shown = |(key, group): &(&GroupKey, &Group)| {
-            let mut uids = group.members.keys().chain(group.waiting.keys());
-            (rendered.is_empty() || uids.any(|uid| rendered.contains(uid)))
-                && (!view.snapshot().gaps.is_folder || group.resembles_database(key))
-        };
-        let all = view.snapshot().groups().iter();
-        let keys = all.filter(is_shown).map(|(key, _)| key).filter(is_asked);
-        let groups = keys.filter_map(|key| GroupStanding::in_state(view, domains, key, state));
-        let mut groups: Vec<GroupStanding<'a>> = groups.collect();
-        if state == State::Now {
-            let promoters = Promoters::new(view);
-            groups.iter_mut().for_each(|group| promoters.add_gap(group));
-        }
+        Self::counted(view, domains, namespace, state, Census::default())
+    }
+
+    pub(crate) fn counted(
+        view: &View<'a>,
+        domains: &FailureDomains,
+        namespace: Option<&str>,
+        state: State,
+        census: Census,
+    ) -> Self {
+        let keys = census.keys(view, None, usize::MAX).into_iter();
+        let keys = keys.filter(|key| namespace.is_none_or(|namespace| key.namespace == namespace));
+        let groups = census.groups(view, domains, keys, state);
         let mut totals = Totals::default();
         groups.iter().for_each(|group| totals.add(group, domains));
-        Self { groups, totals }
+        Self { groups, totals, census }
+    }
+
+    /// The groups of these pods and those that depend on them, in a later state of the cluster.
+    pub(crate) fn affected_by<'v>(
+        &self,
+        view: &View<'v>,
+        domains: &FailureDomains,
+        pods: &[Arc<PodInfo>],
+    ) -> Vec<GroupStanding<'v>> {
+        let own: BTreeSet<GroupKey> =
+            pods.iter().flat_map(|pod| view.memberships(pod)).map(|it| it.key).collect();
+        let is_client =
+            |it: &&GroupStanding<'_>| it.dependencies.iter().any(|it| own.contains(&it.key));
+        let keys = self.groups.iter().filter(is_client).map(|it| &it.key).chain(&own);
+        self.census.groups(view, domains, BTreeSet::from_iter(keys), State::Now)
     }
 
     /// What the loss of any hosts does to these groups.
@@ -210,20 +221,13 @@ impl Survey {
         domains: &FailureDomains,
         groups_max: usize,
     ) -> Option<Totals> {
-        let last = self.last.take();
-        let promoters = Promoters::new(view);
-        let mut counted = 0;
-        for (key, _) in view.snapshot().groups().after(last.as_ref()).take(groups_max) {
-            if !view.snapshot().groups().is_left_out(key)
-                && let Some(mut group) = GroupStanding::of(view, domains, key)
-            {
-                promoters.add_gap(&mut group);
-                self.totals.add(&group, domains);
-            }
-            self.last = Some(key.clone());
-            counted += 1;
+        let keys = self.census.keys(view, self.last.as_ref(), groups_max);
+        self.last = keys.last().copied().cloned();
+        let is_unfinished = keys.len() == groups_max;
+        for group in self.census.groups(view, domains, keys, State::Now) {
+            self.totals.add(&group, domains);
         }
-        if counted == groups_max {
+        if is_unfinished {
             return None;
         }
         Some(std::mem::take(self).totals)

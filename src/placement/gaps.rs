@@ -5,6 +5,7 @@ use std::fmt;
 
 use super::domains::{LevelDomains, ZONE};
 use super::health::Health;
+use super::promoters::REPLACED_AFTER;
 use crate::api::OwnerReference;
 use crate::groups::{Definition, GroupKey, Mode, Origin, Primary, ResourceKind};
 use crate::model::{PodKey, Str, all_of};
@@ -65,6 +66,8 @@ pub enum Gap {
     NewMembers(u32),
     /// This StatefulSet of another part of the database is scaled to zero, and has volumes.
     ScaledToZero(Str),
+    /// A failure takes all pods of the operator with this name, and the primary too.
+    OperatorLost(Str),
 }
 
 impl Gap {
@@ -146,6 +149,11 @@ impl fmt::Display for Gap {
             ),
             Self::NoPrimary => f.write_str("no working member is labelled as the primary"),
             Self::NoOperator => f.write_str("no pod of its operator works, so no failover happens"),
+            Self::OperatorLost(name) => write!(
+                f,
+                "the failover waits for the operator {name}, whose pods are lost with the primary. \
+                 Writes stop until Kubernetes replaces one, by default after {REPLACED_AFTER}"
+            ),
             Self::NoExampleNode => f.write_str("it has a member that no example node takes"),
             Self::NewMembers(1) => f.write_str("1 member has no data yet"),
             Self::NewMembers(count) => write!(f, "{count} members have no data yet"),

@@ -1,8 +1,10 @@
 //! Databases on failure domains: which hosts die together, how many members a domain may have, and
 //! what a placement risks.
 
+mod answer;
 mod at_stake;
 mod availability;
+mod census;
 mod cluster;
 mod completion;
 mod domains;
@@ -23,8 +25,10 @@ mod tests;
 mod units;
 mod unknown_levels;
 
+pub(crate) use answer::{Answer, Cause};
 pub(crate) use at_stake::levels_at_stake;
 pub use availability::{Availability, State};
+pub(crate) use census::Census;
 pub use cluster::{ClusterStanding, LevelTotals, PrimarySpread, Survey, Totals};
 pub use completion::{Completion, MEMBERS_MAX, Room};
 pub(crate) use domains::platforms;
@@ -36,7 +40,7 @@ pub use infrastructure::{
 };
 pub use map_health::{DatabaseHealth, DownMember, MapHealth};
 pub use memo::TopologyMemo;
-pub(crate) use promoters::{OPERATOR_RUNS, Promoter, Promoters};
+pub(crate) use promoters::{OPERATOR_RUNS, Promoter, Promoters, REPLACED_AFTER};
 pub use quota::Quota;
 pub use serving::{Serves, UnmetRequirement};
 pub use standing::{DomainMembers, GroupStanding, LevelStanding, levels_of};

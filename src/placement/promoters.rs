@@ -5,7 +5,7 @@
 //! search reads all pods, so only reports ask here, and no decision of the scheduler does.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Gap, GroupStanding, Health};
 use crate::groups::{Definition, Primary};
@@ -14,6 +14,9 @@ use crate::snapshot::{Member, NodeIndex, PodInfo, View};
 
 /// What reports assume if the input shows no pod of the operator.
 pub(crate) const OPERATOR_RUNS: &str = "its operator runs, and promotes a replica";
+/// How long it takes until the pods of a failed node are replaced. Kubernetes marks the node as not
+/// ready after 50 s, and by default a pod tolerates that for 5 minutes.
+pub(crate) const REPLACED_AFTER: &str = "about 6 minutes";
 const NAME_LABEL: &str = "app.kubernetes.io/name";
 
 pub(crate) struct Promoters<'a> {
@@ -22,7 +25,7 @@ pub(crate) struct Promoters<'a> {
 }
 
 /// An operator that the input shows.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Promoter {
     /// The name of its Deployment.
     pub name: String,
@@ -41,11 +44,10 @@ impl<'a> Promoters<'a> {
         self.found.borrow_mut().entry(names.clone()).or_insert_with(|| self.find(names)).clone()
     }
 
-    /// Notes if a group cannot fail over now.
-    pub(super) fn add_gap(&self, group: &mut GroupStanding<'_>) {
-        if group.needs_operator()
-            && self.of(&group.definition).is_some_and(|it| it.nodes.is_empty())
-        {
+    /// Gives a group its operator, and notes if the group cannot fail over now.
+    pub(super) fn add_to(&self, group: &mut GroupStanding<'_>) {
+        group.operator = group.needs_operator().then(|| self.of(&group.definition)).flatten();
+        if group.operator.as_ref().is_some_and(|it| it.nodes.is_empty()) {
             group.gaps.push(Gap::NoOperator);
         }
     }
@@ -83,10 +85,15 @@ impl GroupStanding<'_> {
         !definition.remedy.promoted_by.is_empty() && definition.role.is_some() && self.is_tolerant()
     }
 
-    /// Whether the primary is on such a node. Without a live role, any member may be it.
-    pub(crate) fn may_have_primary_on(&self, is_lost: impl Fn(NodeIndex) -> bool) -> bool {
+    /// Whether the operator has to promote a replica if these pods go.
+    pub(crate) fn awaits_operator_without(&self, uids: &BTreeSet<Str>) -> bool {
+        self.needs_operator() && self.may_lose_primary(|member| uids.contains(&member.pod.uid))
+    }
+
+    /// Whether the primary is such a member. Without a live role, any member may be it.
+    pub(crate) fn may_lose_primary(&self, is_lost: impl Fn(&Member) -> bool) -> bool {
         let is_primary = |member: &Member| member.membership.primary == Primary::Live;
         let is_known = self.pods.voters().any(is_primary);
-        self.pods.voters().any(|member| is_lost(member.node) && (is_primary(member) || !is_known))
+        self.pods.voters().any(|member| is_lost(member) && (is_primary(member) || !is_known))
     }
 }

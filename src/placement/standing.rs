@@ -18,8 +18,10 @@ use std::sync::Arc;
 
 use self::relations::Dependencies;
 use super::availability::{Availability, State};
+use super::census::Census;
 use super::domains::{FailureDomains, LevelDomains};
 use super::gaps::Gap;
+use super::promoters::Promoter;
 use super::quota::Quota;
 use super::risk::GroupHosts;
 use super::stops::Stops;
@@ -59,6 +61,8 @@ pub struct GroupStanding<'a> {
     pub(crate) dependencies: Vec<GroupStanding<'a>>,
     /// The group without its members that have no data yet, if it is better off without them.
     pub(crate) established: Option<Box<GroupStanding<'a>>>,
+    /// The operator that promotes its replicas, if the input shows it. Only reports know it.
+    pub(crate) operator: Option<Promoter>,
     /// Whether the cluster has a single node.
     pub(super) has_only_host: bool,
 }
@@ -101,8 +105,19 @@ impl<'a> GroupStanding<'a> {
         key: &GroupKey,
         state: State,
     ) -> Option<Self> {
-        let mut standing = Self::alone(view, domains, key, state)?;
-        let Dependencies { groups, gaps } = Dependencies::of(view, domains, &standing, state);
+        Self::counted(view, domains, key, state, &Census::default())
+    }
+
+    pub(crate) fn counted(
+        view: &View<'a>,
+        domains: &FailureDomains,
+        key: &GroupKey,
+        state: State,
+        census: &Census,
+    ) -> Option<Self> {
+        let mut standing = Self::alone(view, domains, key, state, census)?;
+        let Dependencies { groups, gaps } =
+            Dependencies::of(view, domains, &standing, state, census);
         standing.dependencies = groups;
         standing.doubt = relations::doubt(view, domains, &standing);
         if state == State::Now {
@@ -129,6 +144,7 @@ impl<'a> GroupStanding<'a> {
         domains: &FailureDomains,
         key: &GroupKey,
         state: State,
+        census: &Census,
     ) -> Option<Self> {
         if view.snapshot().groups().is_helper(key) {
             return None;
@@ -137,7 +153,7 @@ impl<'a> GroupStanding<'a> {
         let definition = group.definition().filter(|_| !group.is_empty())?.clone();
         let mut standing = Self::of_group(view, domains, key, group, definition, state);
         if state == State::Now {
-            standing.note_growth(view, domains);
+            standing.note_growth(view, domains, census.growth);
         }
         Some(standing)
     }
@@ -197,6 +213,7 @@ impl<'a> GroupStanding<'a> {
             doubt: None,
             dependencies: Vec::new(),
             established: None,
+            operator: None,
             has_only_host: view.nodes().present().len() == 1,
             eligible,
             definition,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::blocker::Blocker;
 use super::lost::is_lost;
 use crate::api::PodSpec;
-use crate::groups::{GroupKey, Primary};
+use crate::groups::Primary;
 use crate::model::{CLOSED_KEY, CORDONED, NO_SCHEDULE, Str, Taint, first_untolerated};
 use crate::placement::{FailureDomains, Gap, GroupStanding, Health, Serves, State};
 use crate::snapshot::volumes::VolumeSource;
@@ -32,17 +32,8 @@ pub(crate) fn database_of<'a>(
     namespace: &Str,
     name: &Str,
 ) -> Vec<GroupStanding<'a>> {
-    let first = GroupKey { cluster: name.clone(), ..GroupKey::first_of(namespace) };
-    let groups = view.snapshot().groups();
-    let later = groups.after(Some(&first)).map(|(key, _)| key);
-    // Pods without a controller, a preset and a part have the first key itself.
-    groups
-        .get(&first)
-        .map(|_| &first)
-        .into_iter()
-        .chain(later.take_while(|key| key.namespace == *namespace && key.cluster == *name))
-        .filter_map(|key| GroupStanding::of(view, domains, key))
-        .collect()
+    let parts = view.snapshot().groups().of_database(namespace, name);
+    parts.filter_map(|(key, _)| GroupStanding::of(view, domains, key)).collect()
 }
 
 /// The database serves without the pod, and without those that are away already.
@@ -92,7 +83,7 @@ fn hides_rule(gap: &Gap) -> bool {
         Gap::Label { .. } | Gap::Zone(_) | Gap::DataLocation | Gap::Dependency(_) => false,
         Gap::Provisioner(_) | Gap::NoExampleNode | Gap::ScaledToZero(_) => false,
         // Whatever needs a primary asks for one itself.
-        Gap::NoPrimary | Gap::NoOperator => false,
+        Gap::NoPrimary | Gap::NoOperator | Gap::OperatorLost(_) => false,
     }
 }
 

@@ -136,7 +136,7 @@ fn remedy(gap: &Gap) -> String {
         Gap::NoPrimary => "wait for the failover. If none comes, read the logs of the members and \
                            of their operator"
             .to_owned(),
-        Gap::NoOperator => "bring a pod of the operator back".to_owned(),
+        Gap::NoOperator | Gap::OperatorLost(_) => "bring a pod of the operator back".to_owned(),
         Gap::NoExampleNode => {
             "audit the rendered manifests with the cluster or its dump".to_owned()
         }

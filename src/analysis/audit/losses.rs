@@ -6,15 +6,15 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::basis::{can_ask, guess};
-use super::promoters::REPLACED_AFTER;
 use super::{AuditQuestion, DomainReport, IfLost, LostGroup, PairReport, words};
 use crate::analysis::verdict::LEFT_OUT;
 use crate::groups::Outage;
 use crate::model::Str;
+use crate::placement::map::DECLARED;
 use crate::placement::risk::Losses;
 use crate::placement::{
-    FailureDomains, Gap, GroupStanding, HOST, LevelDomains, OPERATOR_RUNS, Promoter, Promoters,
-    RACK, REGION, Serves, State, ZONE, platforms,
+    Answer, Cause, FailureDomains, GroupStanding, HOST, LevelDomains, OPERATOR_RUNS, RACK, REGION,
+    ZONE, platforms,
 };
 use crate::snapshot::{Domain, NodeSet};
 
@@ -134,7 +134,11 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
         can_ask: false,
     };
 
-    let promoters = Promoters::new(question.view);
+    let levels = lost.iter().map(|loss| match loss {
+        Loss::Labelled { key, .. } => key.as_str(),
+        Loss::Declared(_) => DECLARED,
+    });
+    let cause = Cause::Failure { hosts, levels: &Vec::from_iter(levels) };
     for group in groups {
         let name = group.key.to_string();
         let uids: BTreeSet<Str> = group
@@ -142,9 +146,17 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
             .filter(|member| hosts.contains(member.node))
             .map(|member| member.pod.uid.clone())
             .collect();
-        match group.verdict(State::Now, &uids) {
-            (_, Serves::No(_)) if group.serves().is_no() => outcome.down.push(name),
-            (short, Serves::No(unmet)) => outcome.groups.push(LostGroup {
+        let answer = group.answer(&uids, cause);
+        if matches!(answer, Answer::Serves | Answer::Unknown(_)) && !uids.is_empty() {
+            let is_unseen = group.operator.is_none() && group.awaits_operator_without(&uids);
+            let guess = guess(group);
+            outcome.can_ask |= guess.is_some() && can_ask(question.view, group);
+            let assumed = guess.or_else(|| is_unseen.then(|| OPERATOR_RUNS.to_owned()));
+            outcome.assumed.extend(assumed.map(|assumed| (name.clone(), assumed)));
+        }
+        match answer {
+            Answer::Down => outcome.down.push(name),
+            Answer::Stops { short, unmet } => outcome.groups.push(LostGroup {
                 group: name,
                 placed: short.units.placed(),
                 lost: u32::try_from(short.availability.up.on(hosts).len()).unwrap_or(u32::MAX),
@@ -155,45 +167,13 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
                 outage: outage(group, short, groups, hosts),
                 dependency: (short.key != group.key).then(|| short.key.to_string()),
             }),
-            (_, Serves::Unknown(gap)) => _ = outcome.unknown.insert(name, gap.to_string()),
-            (_, Serves::Yes) => {
-                note_failover(group, hosts, &promoters, &mut outcome);
-                let gap = group.gaps.iter().find(|gap| matters(gap, lost, !uids.is_empty()));
-                outcome.unknown.extend(gap.map(|gap| (name.clone(), gap.to_string())));
-                if let Some(guess) = guess(group).filter(|_| !uids.is_empty()) {
-                    outcome.assumed.insert(name, guess);
-                    outcome.can_ask |= can_ask(question.view, group);
-                }
+            Answer::MayStop(gap) | Answer::Unknown(gap) => {
+                outcome.unknown.insert(name, gap.to_string());
             }
+            Answer::Serves => {}
         }
     }
     outcome
-}
-
-/// For a group that keeps its quorum but may lose its primary, records whether the failover is in
-/// doubt: only the operator promotes a replica, and its pods may be lost too.
-fn note_failover(
-    group: &GroupStanding<'_>,
-    hosts: &NodeSet,
-    promoters: &Promoters<'_>,
-    outcome: &mut IfLost,
-) {
-    if !group.needs_operator() || !group.may_have_primary_on(|node| hosts.contains(node)) {
-        return;
-    }
-    let (notes, note) = match promoters.of(&group.definition) {
-        None => (&mut outcome.assumed, OPERATOR_RUNS.to_owned()),
-        Some(it) if it.nodes.iter().any(|node| !hosts.contains(*node)) => return,
-        Some(it) if it.nodes.is_empty() => (&mut outcome.unknown, Gap::NoOperator.to_string()),
-        Some(Promoter { name, .. }) => {
-            let note = format!(
-                "the failover waits for the operator {name}, whose pods are lost with the primary. \
-                 Writes stop until Kubernetes replaces one, by default after {REPLACED_AFTER}"
-            );
-            (&mut outcome.unknown, note)
-        }
-    };
-    notes.insert(group.key.to_string(), note);
 }
 
 /// Returns the kind of outage that the clients of `group` see if these hosts fail. `short` is the
@@ -215,35 +195,6 @@ fn outage(
     };
     let is_milder = own != Outage::Stops && short.key == group.key && !groups.iter().any(stops);
     if is_milder { own } else { Outage::Stops }
-}
-
-/// Whether this missing fact could make a group stop although it seems to survive the failures in
-/// `lost`. `loses_members` is whether these failures take any member of the group.
-fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
-    match gap {
-        // These gaps are about members that the audit already counts as lost, so the real outcome
-        // cannot be worse.
-        Gap::Nodes(_) | Gap::NewMembers(_) => false,
-        // With these gaps, the quorum rule is assumed, but the real database can lose at least as
-        // many members as that rule says.
-        Gap::Quorum | Gap::Release => false,
-        Gap::DataLocation | Gap::Dependency(_) | Gap::Overlay | Gap::Provisioner(_) => true,
-        Gap::NoPrimary | Gap::NoExampleNode | Gap::ScaledToZero(_) => true,
-        // A missing operator matters only if the primary is lost, which `note_failover` checks.
-        Gap::NoOperator => false,
-        Gap::Zone(_) => {
-            lost.iter().any(|loss| !matches!(loss, Loss::Labelled { key, .. } if key == HOST))
-        }
-        Gap::Label { key: missing, .. } => lost.iter().any(|loss| match loss {
-            Loss::Labelled { key, .. } => key == missing,
-            Loss::Declared(_) => true,
-        }),
-        Gap::CustomResource { .. }
-        | Gap::Forbidden(_)
-        | Gap::Copies(_)
-        | Gap::Roles(_)
-        | Gap::Setting(_) => loses_members,
-    }
 }
 
 /// Returns the hosts that `key=value` names. If `key` is a level, these are the hosts of that

@@ -140,7 +140,7 @@ pub(crate) fn audit_for(
             .for_each(|one| findings.add(one));
         reports.push(GroupReport { spread, ..GroupReport::of(view, group) });
     }
-    promoters::findings(view, &domains, groups).into_iter().for_each(|one| findings.add(one));
+    promoters::findings(&domains, groups).into_iter().for_each(|one| findings.add(one));
     // Do not report piled-up primaries for manifests. Their pods are deliberately placed in the
     // worst way, which itself puts the first members on the same host.
     if view.snapshot().rendered.is_empty() {

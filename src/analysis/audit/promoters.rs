@@ -6,26 +6,14 @@ use std::collections::BTreeMap;
 use super::report::{Finding, FindingKind, Severity};
 use super::words;
 use crate::model::Str;
-use crate::placement::{FailureDomains, GroupStanding, Promoter, Promoters};
-use crate::snapshot::View;
-
-/// How long it takes until the pods of a failed node are replaced. Kubernetes marks the node as not
-/// ready after 50 s, and by default a pod tolerates that for 5 minutes.
-pub(super) const REPLACED_AFTER: &str = "about 6 minutes";
+use crate::placement::{FailureDomains, GroupStanding, Promoter, REPLACED_AFTER};
 
 /// Returns a finding for each operator that these groups need for a failover, and whose working
 /// pods are all in one failure domain. Levels that have only one domain are ignored.
-pub(super) fn findings(
-    view: &View<'_>,
-    domains: &FailureDomains,
-    groups: &[GroupStanding<'_>],
-) -> Vec<Finding> {
-    let promoters = Promoters::new(view);
-    let mut served: BTreeMap<Promoter, Vec<&GroupStanding<'_>>> = BTreeMap::new();
-    for group in groups.iter().filter(|group| group.needs_operator()) {
-        if let Some(promoter) = promoters.of(&group.definition) {
-            served.entry(promoter).or_default().push(group);
-        }
+pub(super) fn findings(domains: &FailureDomains, groups: &[GroupStanding<'_>]) -> Vec<Finding> {
+    let mut served: BTreeMap<&Promoter, Vec<&GroupStanding<'_>>> = BTreeMap::new();
+    for (operator, group) in groups.iter().filter_map(|it| Some((it.operator.as_ref()?, it))) {
+        served.entry(operator).or_default().push(group);
     }
     served.iter().filter_map(|(promoter, groups)| finding(promoter, groups, domains)).collect()
 }
@@ -42,7 +30,7 @@ fn finding(
             nodes.iter().all(|node| level.domain(*node) == Some(domain)).then_some((level, domain))
         })?;
     let beside =
-        groups.iter().filter(|it| it.may_have_primary_on(|n| level.domain(n) == Some(domain)));
+        groups.iter().filter(|it| it.may_lose_primary(|it| level.domain(it.node) == Some(domain)));
     let beside: Vec<Str> = beside.map(|group| group.key.database().into()).collect();
     let (severity, databases) = match beside.is_empty() {
         true => (Severity::Low, "a database whose primary moves there".to_owned()),

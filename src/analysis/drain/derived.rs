@@ -54,7 +54,7 @@ pub(crate) fn unknown_budgets(
                 && nodes.contains(&member.node)
         })
     };
-    let databases = groups.iter().filter(|group| !group.key.part.starts_with("pooler"));
+    let databases = groups.iter().filter(|group| !group.pods.is_entry_point());
     let names = databases.filter(is_unknown).map(|group| group.key.database());
     names.chain(snapshot.gaps.resources.iter().cloned()).collect()
 }

@@ -16,6 +16,8 @@ pub struct DrainReport {
     /// The databases that cannot lose any member, and so are down until the evicted member runs
     /// again.
     pub interrupted: BTreeSet<String>,
+    /// For the databases that stop because they need another one: the name of that one.
+    pub stopped_by: BTreeMap<String, String>,
     /// The databases that lose a member, and do not serve even before the drain.
     pub already_down: BTreeSet<String>,
     /// The databases that may stop, each with the reason for the doubt.
@@ -117,6 +119,7 @@ impl DrainReport {
         self.may_be_preempted.extend(&other.preempted - &self.preempted);
         self.stops.append(&mut other.stops);
         self.interrupted.append(&mut other.interrupted);
+        self.stopped_by.append(&mut other.stopped_by);
         self.already_down.append(&mut other.already_down);
         self.may_stop.append(&mut other.may_stop);
         self.unknown.append(&mut other.unknown);

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 use super::budgets::BudgetIndex;
 use super::report::DrainReport;
 use crate::model::Str;
-use crate::placement::{Gap, GroupStanding, Health, Serves, State};
+use crate::placement::{Answer, Cause, GroupStanding, Health, State};
 use crate::snapshot::{PodInfo, View};
 
 /// The groups of each member, by its uid.
@@ -60,36 +60,25 @@ impl<'a> Dependents<'a> {
     ) {
         let node = view.snapshot().node_of(&member.uid);
         let was_down = node.is_some_and(|node| Health::of(view, member, node).is_down());
+        let gone = if was_down { &BTreeSet::new() } else { &absences.gone };
         let groups = [&self.groups, &self.clients].map(|groups| groups.get(&member.uid));
         for group in groups.into_iter().flatten().flatten() {
             let name = group.key.to_string();
-            match group.serves() {
-                Serves::No(_) => _ = report.already_down.insert(name.clone()),
-                Serves::Unknown(gap) => _ = report.may_stop.insert(name.clone(), gap.to_string()),
-                Serves::Yes => {}
-            }
-            if was_down {
-                continue;
-            }
-
-            if group.gaps.contains(&Gap::NoOperator)
-                && group.may_have_primary_on(|it| Some(it) == node)
-            {
-                report.may_stop.insert(name.clone(), Gap::NoOperator.to_string());
-            }
-            // If its quorum rule is not known, the database may not survive even one loss.
-            if let Some(cause) = group.pods.why_without_rule() {
-                report.may_stop.insert(name.clone(), cause.to_string());
-            }
-            if let Some(gap) = group.gaps.iter().find(|gap| bears_on_one_member(gap)) {
-                report.unknown.insert(name.clone(), gap.to_string());
-            }
-            match group.serves_without(State::Now, &absences.gone) {
-                Serves::No(_) if group.is_tolerant() => _ = report.stops.insert(name),
-                Serves::No(_) => _ = report.interrupted.insert(name),
-                Serves::Unknown(gap) => _ = report.may_stop.insert(name, gap.to_string()),
-                Serves::Yes if is_guarded => {}
-                Serves::Yes if group.serves_without(State::Now, &absences.unprotected).is_no() => {
+            let stops =
+                if group.is_tolerant() { &mut report.stops } else { &mut report.interrupted };
+            let is_hasty = || group.serves_without(State::Now, &absences.unprotected).is_no();
+            match group.answer(gone, Cause::Eviction) {
+                Answer::Down => {
+                    stops.extend((!was_down).then(|| name.clone()));
+                    report.already_down.insert(name);
+                }
+                Answer::Stops { short, .. } => {
+                    let needed = (short.key != group.key).then(|| short.key.to_string());
+                    report.stopped_by.extend(needed.map(|needed| (name.clone(), needed)));
+                    stops.insert(name);
+                }
+                Answer::MayStop(gap) => _ = report.may_stop.insert(name, gap.to_string()),
+                _ if !was_down && !is_guarded && is_hasty() => {
                     let cause = match budgets.of_pod(&member.uid) {
                         [] => "without a PodDisruptionBudget",
                         _ => "with these PodDisruptionBudgets",
@@ -100,7 +89,8 @@ impl<'a> Dependents<'a> {
                     );
                     report.may_stop.insert(name, reason);
                 }
-                Serves::Yes => {}
+                Answer::Unknown(gap) => _ = report.unknown.insert(name, gap.to_string()),
+                Answer::Serves => {}
             }
         }
     }
@@ -124,19 +114,4 @@ impl Absences {
         }
         self.unprotected.insert(uid.clone());
     }
-}
-
-/// Whether this missing fact casts doubt on the conclusion that the database survives the loss of
-/// one member.
-fn bears_on_one_member(gap: &Gap) -> bool {
-    matches!(
-        gap,
-        Gap::CustomResource { .. }
-            | Gap::Forbidden(_)
-            | Gap::Copies(_)
-            | Gap::Roles(_)
-            | Gap::Setting(_)
-            | Gap::DataLocation
-            | Gap::Overlay
-    )
 }

@@ -36,6 +36,8 @@ pub(crate) struct Engine {
     pub restart: Restart,
     /// Whether Quorate's verdicts for this engine are tested by killing real database processes.
     pub tested: bool,
+    /// Whether a single member without a claim is usually a cache, whose data nobody misses.
+    pub is_often_cache: bool,
     /// The command or HTTP request with which a user can verify Quorate's assumptions.
     pub check: Check,
     /// Advice on how to make the database keep copies of its data in different zones.
@@ -75,6 +77,7 @@ const fn engine(restart: Restart) -> Engine {
         images: &[],
         restart,
         tested: false,
+        is_often_cache: false,
         check: Check::None,
         awareness: None,
         rejoining: None,

@@ -22,6 +22,7 @@ pub(super) const REDIS: Engine = Engine {
         "valkey-sentinel",
     ],
     tested: true,
+    is_often_cache: true,
     check: Check::Exec(&["redis-cli", "info", "replication"]),
     suffixes: ROLES,
     needs,

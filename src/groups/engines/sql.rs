@@ -90,6 +90,8 @@ pub(super) const POOLER: Engine = Engine {
             "DATABASE_URLS",
         ];
         let mut need = server.entry_point("pooler", server.setting(&names));
+        // A pooler has no data, and is back in seconds.
+        need.terms.needs_no_budget = true;
         // Each pooler workload has its own Service and cannot replace another, so it gets its own
         // group. The usual pooler, such as `orders-pgbouncer`, keeps the plain group name.
         let usual = stem(server.workload, POOLER_SUFFIXES);

@@ -11,13 +11,19 @@ use std::sync::Arc;
 use super::GroupStanding;
 use crate::groups::Definition;
 use crate::model::Str;
+use crate::placement::census::Growth;
 use crate::placement::{FailureDomains, Gap, State};
 use crate::snapshot::View;
 
 impl<'a> GroupStanding<'a> {
     /// Judges the group again without its new members, and keeps the result if it is better.
-    pub(super) fn note_growth(&mut self, view: &View<'a>, domains: &FailureDomains) {
-        if self.availability.lost == 0 {
+    pub(super) fn note_growth(
+        &mut self,
+        view: &View<'a>,
+        domains: &FailureDomains,
+        growth: Growth,
+    ) {
+        if self.availability.lost == 0 || growth == Growth::None {
             return;
         }
         let Some(old) = view.snapshot().established(&self.key, &self.pods, &self.definition) else {
@@ -47,13 +53,5 @@ impl<'a> GroupStanding<'a> {
         let old = self.established.as_ref()?;
         let holds = !old.holds_without(State::Now, uids).is_no();
         holds.then(|| Gap::NewMembers(self.size - old.size))
-    }
-
-    /// Counts new members as lost. In a simulation, they only look new: it shows no claims, or
-    /// places all members at once.
-    pub(crate) fn deny_growth(&mut self) {
-        self.established = None;
-        self.gaps.retain(|gap| !matches!(gap, Gap::NewMembers(_)));
-        self.dependencies.iter_mut().for_each(Self::deny_growth);
     }
 }

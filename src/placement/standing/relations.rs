@@ -7,7 +7,7 @@ use super::GroupStanding;
 use crate::groups::{Backend, Engine, GroupKey};
 use crate::model::Str;
 use crate::placement::gaps::lacks_example_node;
-use crate::placement::{FailureDomains, Gap, State, ZONE};
+use crate::placement::{Census, FailureDomains, Gap, State, ZONE};
 use crate::snapshot::{Domain, Group, Member, NodeIndex, View};
 
 /// A database needs at most this many other groups, also indirectly.
@@ -29,6 +29,7 @@ impl<'a> Dependencies<'a> {
         domains: &FailureDomains,
         client: &GroupStanding<'a>,
         state: State,
+        census: &Census,
     ) -> Self {
         let groups = view.snapshot().groups();
         let mut found = Self::default();
@@ -52,7 +53,7 @@ impl<'a> Dependencies<'a> {
                     let is_new = *key != client.key && found.groups.iter().all(|g| g.key != *key);
                     if is_new
                         && found.groups.len() < DEPENDENCIES_MAX
-                        && let Some(group) = GroupStanding::alone(view, domains, key, state)
+                        && let Some(group) = GroupStanding::alone(view, domains, key, state, census)
                     {
                         open.push((group.key.clone(), group.definition.clone()));
                         let is_passed_on =

@@ -11,7 +11,7 @@ use crate::api::Object;
 use crate::framework::Registry;
 use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
-use crate::placement::{ClusterStanding, Gap, GroupStanding, Rating, State, Stops};
+use crate::placement::{Census, ClusterStanding, Gap, GroupStanding, Rating, State, Stops};
 use crate::sim::capacity::Trial;
 use crate::sim::error::SimulationError;
 use crate::sim::spread::require_level;
@@ -212,11 +212,12 @@ impl<'a> Player<'a> {
     fn judge(&mut self, orders: &[Order]) {
         let view = self.trial.picture();
         let domains = self.trial.domains();
+        let census = Census::of_simulation();
         for (placed, order) in self.orders.iter_mut().zip(orders) {
             let pool = &self.pools[self.bench.plans.all[order.plan].pool];
             for key in &placed.groups {
-                let Some(mut group) = GroupStanding::of(&view, &domains, key) else { continue };
-                group.deny_growth();
+                let group = GroupStanding::counted(&view, &domains, key, State::Now, &census);
+                let Some(mut group) = group else { continue };
                 // The nodes were full before the last copy of a needed database came.
                 group.gaps.retain(|gap| order.round == 0 || !matches!(gap, Gap::Dependency(_)));
                 if !Stops::of(&group, &domains).unknown().is_empty() {

@@ -22,13 +22,17 @@ impl Groups {
         &'a self,
         key: &'a GroupKey,
     ) -> impl Iterator<Item = (&'a GroupKey, &'a Group)> {
-        let first = GroupKey { cluster: key.cluster.clone(), ..GroupKey::first_of(&key.namespace) };
-        self.by_key
-            .range(first..)
-            .take_while(|(other, _)| {
-                other.namespace == key.namespace && other.cluster == key.cluster
-            })
-            .filter(move |(other, _)| *other != key)
+        self.of_database(&key.namespace, &key.cluster).filter(move |(other, _)| *other != key)
+    }
+
+    pub(crate) fn of_database<'a>(
+        &'a self,
+        namespace: &'a Str,
+        name: &'a Str,
+    ) -> impl Iterator<Item = (&'a GroupKey, &'a Group)> {
+        let first = GroupKey { cluster: name.clone(), ..GroupKey::first_of(namespace) };
+        let later = self.by_key.range(first..);
+        later.take_while(move |(key, _)| key.namespace == *namespace && key.cluster == *name)
     }
 
     /// Returns the queries that `--ask` runs in a pod of this group, each with its container.
@@ -235,7 +239,7 @@ impl Groups {
 }
 
 impl Group {
-    pub(super) fn is_entry_point(&self) -> bool {
+    pub(crate) fn is_entry_point(&self) -> bool {
         self.applies() == Applies::BeforeDatabase
     }
 

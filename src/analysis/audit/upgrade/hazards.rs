@@ -10,6 +10,7 @@ use crate::analysis::drain::longhorn::{self, LonghornCopies};
 use crate::analysis::explain::renamed;
 use crate::analysis::verdict::LEFT_OUT;
 use crate::analysis::words;
+use crate::groups::Engine;
 use crate::placement::{GroupStanding, State};
 use crate::safety::is_guarded;
 use crate::snapshot::NodeSet;
@@ -92,7 +93,7 @@ impl Upgrade<'_> {
 
     /// Reports the databases on these nodes that keep their data in `emptyDir` volumes. A database
     /// with a single member becomes a `LosesData` obstacle, unless its engine is unknown or is
-    /// Redis, which is usually a cache. The rest are only listed in `report.wiped`: in a larger
+    /// often a cache. The rest are only listed in `report.wiped`: in a larger
     /// database, the other members restore the data.
     fn add_empty_dirs(
         &self,
@@ -105,7 +106,8 @@ impl Upgrade<'_> {
         for group in groups.iter().filter(|it| it.pods.voters().any(|it| nodes.contains(it.node))) {
             let Some(found) = empty_dirs::finding(group, &remedies) else { continue };
             let name = group.key.to_string();
-            if group.size == 1 && group.definition.terms.engine.is_some_and(|it| it != "redis") {
+            let engine = group.definition.terms.engine.and_then(Engine::named);
+            if group.size == 1 && engine.is_some_and(|engine| !engine.is_often_cache) {
                 report.add(
                     Obstacle::new(Kind::LosesData, name, &found.text, &found.remedy.text),
                     &[],
@@ -161,8 +163,7 @@ impl Upgrade<'_> {
 }
 
 /// Whether a short outage of this group during an upgrade is reported as an obstacle. It is not for
-/// a group that can lose no member, for a pooler, which has no data and is back in seconds, or for
-/// a database of RabbitMQ's operator, whose members wait for each other in a hook.
+/// a group that can lose no member, because no order of drains avoids that.
 pub(super) fn must_serve(group: &GroupStanding<'_>) -> bool {
-    group.is_tolerant() && !group.key.part.starts_with("pooler") && group.key.preset != "rabbitmq"
+    group.is_tolerant() && !group.definition.terms.needs_no_budget
 }

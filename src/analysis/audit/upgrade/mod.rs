@@ -57,18 +57,19 @@ impl Upgrade<'_> {
         let replay = Replay::new(view, framework, pods).with_domains(&domains);
         let topology = TopologyMemo::new(topology.clone());
         let today = replay.scheduling(&topology, Some(self.quorate));
-        let groups = ClusterStanding::of_namespace(view, &domains, None).groups;
+        let standing = ClusterStanding::of(view, &domains);
+        let groups = &standing.groups;
         let has_guard = pods.iter().any(runs_guard);
 
-        let mut report = self.hazards(&nodes.iter().copied().collect(), &groups, has_guard);
-        report.unknown_budgets = unknown_budgets(view.snapshot(), &groups, &nodes);
+        let mut report = self.hazards(&nodes.iter().copied().collect(), groups, has_guard);
+        report.unknown_budgets = unknown_budgets(view.snapshot(), groups, &nodes);
         let mut order: Vec<Str> = nodes.iter().map(|it| view.nodes().name(*it).clone()).collect();
         let mut chance = ChaCha8Rng::seed_from_u64(0);
         let mut wanted = ORDERS_MIN;
         let mut hung = 0;
         let mut work = 0;
         while report.orders < wanted && work < WORK_MAX {
-            let mut rollout = Rollout::new(self, today, has_guard, report.orders);
+            let mut rollout = Rollout::new(self, today, &standing, has_guard, report.orders);
             let steps = rollout.play(&order, &mut report);
             let hangs = steps.iter().any(|node| !node.blocked.is_empty() || node.is_stuck());
             hung += u64::from(hangs);

@@ -12,7 +12,7 @@ use crate::analysis::forecast::Scheduling;
 use crate::api::{self, Change};
 use crate::groups::Catalogue;
 use crate::model::{Labels, PodKey, Str};
-use crate::placement::{Health, Promoters};
+use crate::placement::{ClusterStanding, Health, Promoters};
 use crate::snapshot::{Member, NodeIndex, NodeSet, Overlay, PodInfo, Snapshot};
 
 /// The state of one simulated upgrade, which drains the nodes in one particular order.
@@ -20,6 +20,7 @@ pub(super) struct Rollout<'a> {
     pub upgrade: &'a Upgrade<'a>,
     /// The cluster before the upgrade. Its controllers provide the replacements for evicted pods.
     pub today: Scheduling<'a>,
+    pub standing: &'a ClusterStanding<'a>,
     pub has_guard: bool,
     pub seed: u64,
     pub cluster: Snapshot,
@@ -34,6 +35,7 @@ impl<'a> Rollout<'a> {
     pub(super) fn new(
         upgrade: &'a Upgrade<'a>,
         today: Scheduling<'a>,
+        standing: &'a ClusterStanding<'a>,
         has_guard: bool,
         seed: u64,
     ) -> Self {
@@ -49,6 +51,7 @@ impl<'a> Rollout<'a> {
         Self {
             upgrade,
             today,
+            standing,
             has_guard,
             seed,
             cluster,

@@ -1,6 +1,5 @@
 //! Simulates the drains of an upgrade in one order of the nodes, and reports their obstacles.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::super::blocked_nodes::{Blocked, findings};
@@ -17,7 +16,7 @@ use crate::analysis::forecast::Scheduling;
 use crate::analysis::words;
 use crate::model::Str;
 use crate::placement::GroupStanding;
-use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::snapshot::{NodeIndex, PodInfo};
 
 /// How long a node is assumed to be down for its upgrade. The simulator's timelines assume the
 /// same.
@@ -60,10 +59,10 @@ impl Rollout<'_> {
 
         report.pending_pods.extend(self.homeless().map(|pod| pod.key.to_string()));
         let view = &self.cluster.view();
+        let domains = &self.today.topology.domains(view);
         for pod in self.homeless() {
-            for group in
-                self.groups_of(view, [pod].into_iter()).iter().filter(|it| it.serves().is_no())
-            {
+            let groups = self.standing.affected_by(view, domains, std::slice::from_ref(pod));
+            for group in groups.iter().filter(|it| it.serves().is_no()) {
                 let because = format!("{} gets no node again, so it stays down", pod.key.name);
                 let remedy = format!("to see why, run quorate what-if drain {}", pod.node_name);
                 report
@@ -74,8 +73,8 @@ impl Rollout<'_> {
     }
 
     /// Simulates the drain of one node, and reports its obstacles. `order` lists the nodes drained
-    /// so far, including this one. Only the databases of `pods` and of preempted pods are checked,
-    /// because checking all would take too long in a large cluster.
+    /// so far, including this one. Only the databases that `pods` or preempted pods affect are
+    /// checked, because checking all would take too long in a large cluster.
     fn drain(
         &self,
         node: NodeIndex,
@@ -85,7 +84,7 @@ impl Rollout<'_> {
     ) -> Outcome {
         let view = &self.cluster.view();
         let domains = &self.today.topology.domains(view);
-        let groups = self.groups_of(view, pods.iter());
+        let groups = self.standing.affected_by(view, domains, &pods);
         let budgets = BudgetIndex::new(self.upgrade.question.budgets.unwrap_or_default(), view);
         let drains = Drains {
             dependents: Dependents::of(&groups),
@@ -176,18 +175,6 @@ impl Rollout<'_> {
     fn homeless(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
         self.absent.values().filter(|pod| self.today.view.snapshot().pod(&pod.uid).is_some())
     }
-
-    fn groups_of<'v, 'p>(
-        &self,
-        view: &View<'v>,
-        pods: impl Iterator<Item = &'p Arc<PodInfo>>,
-    ) -> Vec<GroupStanding<'v>> {
-        let domains = self.today.topology.domains(view);
-        let keys: BTreeSet<_> =
-            pods.flat_map(|pod| view.memberships(pod)).map(|it| it.key).collect();
-        let needed = keys.iter().filter(|key| !view.snapshot().groups().is_left_out(key));
-        needed.filter_map(|key| GroupStanding::of(view, &domains, key)).collect()
-    }
 }
 
 fn add_stops(
@@ -200,18 +187,23 @@ fn add_stops(
     for group in groups {
         let name = group.key.to_string();
         let stops = drain.stops.contains(&name) || drain.interrupted.contains(&name);
+        let doubt = drain.may_stop.get(&name);
         if drain.already_down.contains(&name) {
             let because = "it is down before the drain, and loses another member";
             report.add(Obstacle::new(Kind::Stops, name, because, SEE_AUDIT), order);
-        } else if !must_serve(group) {
-            report.interrupted.extend(stops.then_some(name));
+        } else if stops && !must_serve(group) {
+            report.interrupted.insert(name);
+        } else if let Some(needed) = drain.stopped_by.get(&name) {
+            let because = format!("it needs {needed}, which the drain stops");
+            let remedy = format!("first make sure that {needed} survives the drain");
+            report.add(Obstacle::new(Kind::Stops, name, &because, &remedy), order);
         } else if stops {
             let because = "the drain takes more members than it can lose";
             let remedy = "have all members ready, with a PodDisruptionBudget that lets only one go";
             report.add(Obstacle::new(Kind::Stops, name, because, remedy), order);
-        } else if let Some(doubt) = drain.may_stop.get(&name) {
+        } else if let Some(doubt) = doubt.filter(|_| must_serve(group)) {
             report.add(Obstacle::new(Kind::MayStop, name, doubt, SEE_AUDIT), &[]);
-        } else if let Some(gap) = drain.unknown.get(&name) {
+        } else if let Some(gap) = doubt.or(drain.unknown.get(&name)) {
             report.unknown.insert(name, gap.clone());
         }
     }

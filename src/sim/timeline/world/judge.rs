@@ -11,8 +11,7 @@ use super::workloads::claim_names;
 use crate::api::{Change, ObjectChange};
 use crate::groups::GroupKey;
 use crate::model::{Instant, PodKey, Str};
-use crate::placement::{FailureDomains, GroupStanding, Rating, Stops, Topology};
-use crate::safety::database_of;
+use crate::placement::{Census, FailureDomains, GroupStanding, Rating, State, Stops, Topology};
 use crate::sim::timeline::script::{EXISTING, Script};
 use crate::snapshot::Snapshot;
 
@@ -266,8 +265,14 @@ impl<'a> Judge<'a> {
     fn judge(&self, snapshot: &Snapshot, key: &PodKey) -> Option<Verdict> {
         let view = snapshot.view();
         let domains = FailureDomains::of(&view, self.topology);
-        let mut requirements = database_of(&view, &domains, &key.namespace, &key.name);
-        requirements.iter_mut().for_each(GroupStanding::deny_growth);
+        let census = Census::of_simulation();
+        let requirements: Vec<GroupStanding<'_>> = snapshot
+            .groups()
+            .of_database(&key.namespace, &key.name)
+            .filter_map(|(key, _)| {
+                GroupStanding::counted(&view, &domains, key, State::Now, &census)
+            })
+            .collect();
 
         let mut verdict = Verdict::default();
         requirements.iter().for_each(|standing| verdict.add(standing, &domains));

@@ -1,0 +1,72 @@
+//! The one way in which reports get their groups.
+//!
+//! A report that builds its own list forgets something, such as the operator of a database, and
+//! what is forgotten then reads as safe. So reports ask here, and correct nothing afterwards.
+
+use std::collections::BTreeSet;
+
+use super::{FailureDomains, GroupStanding, Promoters, State};
+use crate::groups::GroupKey;
+use crate::snapshot::View;
+
+/// Which members count. The default is for decisions: the scheduler, the guard and repair.
+#[derive(Debug, Default)]
+pub(crate) struct Census {
+    pub(super) growth: Growth,
+}
+
+/// Which missing members may be new, and so no lost copies.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Growth {
+    None,
+    #[default]
+    WithoutVolume,
+}
+
+impl Census {
+    /// In a simulation, members only look new: it shows no claims, or places all members at once.
+    pub(crate) fn of_simulation() -> Self {
+        Self { growth: Growth::None }
+    }
+
+    /// The first `most` groups after the group `last`.
+    pub(crate) fn keys<'k>(
+        &'k self,
+        view: &'k View<'_>,
+        last: Option<&GroupKey>,
+        most: usize,
+    ) -> BTreeSet<&'k GroupKey> {
+        view.snapshot().groups().after(last).take(most).map(|(key, _)| key).collect()
+    }
+
+    /// Judges those of these groups that reports show, with their operators.
+    pub(super) fn groups<'a, 'k>(
+        &self,
+        view: &View<'a>,
+        domains: &FailureDomains,
+        keys: impl IntoIterator<Item = &'k GroupKey>,
+        state: State,
+    ) -> Vec<GroupStanding<'a>> {
+        let promoters = Promoters::new(view);
+        let groups = keys.into_iter().filter(|key| is_shown(view, key)).filter_map(|key| {
+            let mut group = GroupStanding::counted(view, domains, key, state, self)?;
+            if state == State::Now {
+                promoters.add_to(&mut group);
+            }
+            Some(group)
+        });
+        groups.collect()
+    }
+}
+
+fn is_shown(view: &View<'_>, key: &GroupKey) -> bool {
+    let snapshot = view.snapshot();
+    let rendered = &snapshot.rendered;
+    let is_of_input = snapshot.groups().get(key).is_none_or(|group| {
+        (rendered.is_empty() || group.pods().any(|pod| rendered.contains(&pod.uid)))
+            && (!snapshot.gaps.is_folder || group.resembles_database(key))
+    });
+    is_of_input
+        && !snapshot.groups().is_left_out(key)
+        && snapshot.selected.as_ref().is_none_or(|selected| selected.contains(&key.database()))
+}
