@@ -291,7 +291,10 @@ pub(crate) fn is_pause_annotation(key: &str) -> bool {
 fn identity(mut full: ObjectMeta) -> ObjectMeta {
     full.annotations
         .retain(|key, _| key == ACCEPT || is_pause_annotation(key) || GitOps::reads(key));
-    let labels = full.labels.iter().filter(|(key, _)| GitOps::reads(key));
+    let labels = full
+        .labels
+        .iter()
+        .filter(|(key, _)| GitOps::reads(key) || operators::OwnPods::reads_label(key));
     ObjectMeta {
         name: full.name,
         namespace: full.namespace,

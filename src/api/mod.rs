@@ -7,6 +7,7 @@ pub(crate) mod answer;
 pub(crate) mod autoscaler;
 mod change;
 pub mod claim;
+mod conditions;
 pub(crate) mod coordinators;
 pub(crate) mod creation;
 pub mod custom;

@@ -278,7 +278,7 @@ pub struct PodStatus {
     pub phase: Str,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "str_is_empty")]
     pub nominated_node_name: Str,
-    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
+    #[serde(deserialize_with = "super::conditions::read", skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<PodCondition>,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
     pub container_statuses: Vec<ContainerStatus>,

@@ -14,8 +14,8 @@ use super::terminal::screen;
 use super::{Format, print, print_json, print_yaml};
 use crate::analysis::controllers::awaits_removal;
 use crate::analysis::explain::{
-    ClusterCopy, ExplainQuestion, Explanation, StoppedDatabase, down_reason, explain_with_copy,
-    refusal,
+    ClusterCopy, ExplainQuestion, Explanation, PodlessDatabase, StoppedDatabase, down_reason,
+    explain_with_copy, refusal,
 };
 use crate::api::{self, DEFAULT_SCHEDULER, Objects};
 use crate::config::{EffectiveConfiguration, EffectiveProfile};
@@ -25,12 +25,15 @@ use crate::model::{PodKey, Str};
 use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods_within_limits;
 use crate::placement::map::Map;
-use crate::placement::{ClusterStanding, FailureDomains, MapHealth, unknown_required_level};
-use crate::report::{Detail, recorded_text, stopped_text, waiting_text};
+use crate::placement::{
+    Census, ClusterStanding, FailureDomains, MapHealth, unknown_required_level,
+};
+use crate::report::{Detail, podless_text, recorded_text, stopped_text, waiting_text};
 use crate::scheduler::{ANNOTATION, Reasons, topology};
 use crate::sim::manifests::forget_new_claims;
 use crate::sim::placer::Placer;
 use crate::snapshot::{Extenders, Overlay, PodInfo, Snapshot};
+use crate::steps::connect;
 
 /// The name of the JSON schema for several pods.
 const SCHEMA: &str = "quorate.dev/why/v1";
@@ -77,9 +80,11 @@ struct ReadCluster<'a> {
 }
 
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 struct WaitingReport {
     schema: &'static str,
     stopped: Vec<StoppedDatabase>,
+    without_pods: Vec<PodlessDatabase>,
     /// The pods that wait for a node, or are stuck on one that is down.
     pods: Vec<Explanation>,
     /// The pods that are down on a node that works.
@@ -149,25 +154,31 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
             && needs_help(&snapshot, pod)
     });
     let pods = waiting.map(explain).collect::<anyhow::Result<_>>()?;
-    print_all(args, stopped, pods, snapshot.selected.is_some())?;
+    let podless = groups.iter().filter_map(PodlessDatabase::of).collect();
+    print_all(args, stopped, podless, pods, snapshot.selected.is_some())?;
     Ok(ExitCode::SUCCESS)
 }
 
 fn print_all(
     args: &WhyArgs,
     stopped: Vec<StoppedDatabase>,
+    mut podless: Vec<PodlessDatabase>,
     mut pods: Vec<Explanation>,
     is_selection: bool,
 ) -> anyhow::Result<()> {
+    let invocation = args.scope.invocation();
+    podless.iter_mut().for_each(|it| connect(&mut it.steps, &invocation.connection()));
     pods.sort_by_key(|pod| pod.stopped.is_empty());
     match args.output {
-        Format::Json => print_json(&WaitingReport::of(stopped, pods))?,
-        Format::Yaml => print_yaml(&WaitingReport::of(stopped, pods))?,
+        Format::Json => print_json(&WaitingReport::of(stopped, podless, pods))?,
+        Format::Yaml => print_yaml(&WaitingReport::of(stopped, podless, pods))?,
         Format::Text => {
             print(&stopped_text(&stopped, &screen()))?;
+            print(&podless_text(&podless, &invocation, &screen()))?;
             match pods.is_empty() && is_selection {
+                _ if pods.is_empty() && !podless.is_empty() => {}
                 true => print("No pod of the selected databases waits for a node.\n")?,
-                false => print(&waiting_text(&pods, &args.scope.invocation(), &screen()))?,
+                false => print(&waiting_text(&pods, &invocation, &screen()))?,
             }
         }
     }
@@ -234,9 +245,13 @@ pub(super) fn explain_with(
 }
 
 impl WaitingReport {
-    fn of(stopped: Vec<StoppedDatabase>, pods: Vec<Explanation>) -> Self {
+    fn of(
+        stopped: Vec<StoppedDatabase>,
+        without_pods: Vec<PodlessDatabase>,
+        pods: Vec<Explanation>,
+    ) -> Self {
         let (pods, down) = pods.into_iter().partition(|pod| pod.down.is_none() || pod.is_stuck());
-        Self { schema: SCHEMA, stopped, pods, down }
+        Self { schema: SCHEMA, stopped, without_pods, pods, down }
     }
 }
 
@@ -282,7 +297,9 @@ fn behind_unready_pods(objects: &Objects) -> impl Fn(&api::Pod) -> bool + use<> 
 /// Limits the answer to some databases.
 fn select(args: &WhyArgs, objects: &Objects, snapshot: &mut Snapshot) -> anyhow::Result<()> {
     let name = args.pod.as_deref();
-    let keys = || snapshot.groups().iter().map(|(key, _)| key);
+    let view = snapshot.view();
+    let census = Census::of_report(&view, None);
+    let keys = || census.keys(&view, None, usize::MAX).into_iter();
     let is_database = |name: &str| {
         keys().any(|key| *key.cluster == *name || key.database() == name || key.to_string() == name)
     };

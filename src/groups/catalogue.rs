@@ -16,11 +16,11 @@ use super::definition::{Defaults, Definition, InitialPrimary, ResourceKind, Sour
 use super::guess::{self, Guess};
 use super::membership::{GroupKey, Membership, Primary};
 use super::need::Need;
-use super::policy::{CheckPolicy, Policy, PolicyError};
-use super::preset::{OwnerKind, Preset, PresetError};
+use super::policy::{CheckPolicy, MEMBERS_MAX, Policy, PolicyError};
+use super::preset::{DeclaringResource, OwnerKind, Preset, PresetError};
 use super::roles::Roles;
 use super::rule::Rule;
-use crate::api::{ClusterPlacementPolicy, PlacementPolicy, Preemption};
+use crate::api::{ClusterPlacementPolicy, CustomResource, PlacementPolicy, Preemption};
 use crate::model::{Labels, Str};
 
 /// The labels whose values change if a Helm chart is installed with `nameOverride`.
@@ -45,6 +45,9 @@ pub struct Catalogue {
     /// Further kinds of custom resources that Quorate reads, because they affect the verdicts on a
     /// preset's databases. The preset files do not name these kinds.
     read: Vec<ResourceKind>,
+    /// The custom resources that declare databases, each with the index of a definition of its
+    /// preset.
+    declaring: Vec<(DeclaringResource, usize)>,
     unknown: Arc<Definition>,
     /// The valid policies that have a selector. The first one that matches a pod applies.
     /// Namespaced policies come before cluster-wide ones, and each kind is sorted by age (oldest
@@ -109,6 +112,7 @@ impl Default for Catalogue {
             by_label: FxHashMap::default(),
             kinds: FxHashMap::default(),
             read: Vec::new(),
+            declaring: Vec::new(),
             unknown: Arc::new(Definition::unknown()),
             policies: Vec::new(),
             overlaid: RefCell::default(),
@@ -125,6 +129,7 @@ impl Catalogue {
             let first = catalogue.definitions.len();
             let definitions = preset.definitions()?;
             catalogue.read.extend(super::peculiar::resources(&preset.name));
+            catalogue.declaring.extend(preset.custom_resource.clone().map(|it| (it, first)));
             if definitions.len() > 1 {
                 catalogue.several.push(preset.name.clone());
             }
@@ -296,6 +301,23 @@ impl Catalogue {
             size.chain(definition.copies_from.iter().map(|copies| &copies.resource))
         });
         kinds.chain(&self.read).cloned().collect()
+    }
+
+    /// If a preset knows this kind of resource: a definition of that preset, and how many members
+    /// the resource asks for.
+    pub(crate) fn asked_by(&self, resource: &CustomResource) -> Option<(&Arc<Definition>, u32)> {
+        let declared = self.declaring.iter().find_map(|(known, place)| {
+            let is_it = known.kind == resource.kind && known.group == resource.group;
+            Some((self.definitions.get(*place)?, known.size.as_ref().filter(|_| is_it)?))
+        });
+        let (definition, path) = declared.or_else(|| {
+            self.definitions.iter().find_map(|definition| {
+                let size =
+                    definition.size_from.as_ref().filter(|it| it.resource.is_of(resource))?;
+                Some((definition, &size.field))
+            })
+        })?;
+        Some((definition, resource.number(path, &|_| BTreeSet::new())?.min(MEMBERS_MAX)))
     }
 
     /// Returns the definitions of the presets, without their copies for forks.

@@ -80,7 +80,7 @@ impl Gap {
             // These matter only if the primary goes: see `failover_doubt`.
             Self::NoOperator | Self::OperatorLost(_) => false,
             Self::DataLocation | Self::Dependency(_) | Self::Overlay => true,
-            Self::NoPrimary | Self::NoExampleNode | Self::ScaledToZero(_) => true,
+            Self::NoPod(_) | Self::NoPrimary | Self::NoExampleNode | Self::ScaledToZero(_) => true,
             // These leave open which members fail. An eviction names them.
             Self::Provisioner(_) => !levels.is_empty(),
             Self::Zone(_) => levels.iter().any(|level| *level != HOST),

@@ -7,11 +7,12 @@ use std::collections::BTreeSet;
 
 use super::{FailureDomains, GroupStanding, Promoters, State};
 use crate::groups::GroupKey;
-use crate::snapshot::View;
+use crate::snapshot::{AbsentMembers, View};
 
 /// Which members count. The default is for decisions: the scheduler, the guard and repair.
 #[derive(Debug, Default)]
 pub(crate) struct Census {
+    pub(super) absent: AbsentMembers,
     pub(super) growth: Growth,
 }
 
@@ -21,12 +22,18 @@ pub(super) enum Growth {
     None,
     #[default]
     WithoutVolume,
+    /// Also first pods on new volumes that were never ready.
+    NeverReady,
 }
 
 impl Census {
+    pub(crate) fn of_report(view: &View<'_>, namespace: Option<&str>) -> Self {
+        Self { absent: AbsentMembers::of(view.snapshot(), namespace), growth: Growth::NeverReady }
+    }
+
     /// In a simulation, members only look new: it shows no claims, or places all members at once.
     pub(crate) fn of_simulation() -> Self {
-        Self { growth: Growth::None }
+        Self { growth: Growth::None, ..Self::default() }
     }
 
     /// The first `most` groups after the group `last`.
@@ -35,8 +42,10 @@ impl Census {
         view: &'k View<'_>,
         last: Option<&GroupKey>,
         most: usize,
-    ) -> BTreeSet<&'k GroupKey> {
-        view.snapshot().groups().after(last).take(most).map(|(key, _)| key).collect()
+    ) -> Vec<&'k GroupKey> {
+        let known = view.snapshot().groups().after(last).map(|(key, _)| key);
+        let all = known.take(most).chain(self.absent.after(last).take(most));
+        BTreeSet::from_iter(all).into_iter().take(most).collect()
     }
 
     /// Judges those of these groups that reports show, with their operators.

@@ -96,7 +96,8 @@ impl<'a> ClusterStanding<'a> {
         namespace: Option<&str>,
         state: State,
     ) -> Self {
-        Self::counted(view, domains, namespace, state, Census::default())
+        let census = (state == State::Now).then(|| Census::of_report(view, namespace));
+        Self::counted(view, domains, namespace, state, census.unwrap_or_default())
     }
 
     pub(crate) fn counted(
@@ -221,6 +222,9 @@ impl Survey {
         domains: &FailureDomains,
         groups_max: usize,
     ) -> Option<Totals> {
+        if !self.is_running() {
+            self.census = Census::of_report(view, None);
+        }
         let keys = self.census.keys(view, self.last.as_ref(), groups_max);
         self.last = keys.last().copied().cloned();
         let is_unfinished = keys.len() == groups_max;

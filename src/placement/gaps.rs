@@ -68,6 +68,9 @@ pub enum Gap {
     ScaledToZero(Str),
     /// A failure takes all pods of the operator with this name, and the primary too.
     OperatorLost(Str),
+    /// The object with this kind and name asks for members, but there is no pod, and no claim that
+    /// is known to have data.
+    NoPod(Str),
 }
 
 impl Gap {
@@ -88,6 +91,9 @@ impl Gap {
             (!names.is_empty()).then_some(names)
         };
 
+        if let Some(gap) = no_pod(group) {
+            return vec![gap];
+        }
         let mut gaps = Vec::new();
         let lacks_all = view.snapshot().gaps.lacks_nodes;
         gaps.extend(nodes_where(&|node| lacks_all || !present.contains(node)).map(Self::Nodes));
@@ -154,6 +160,7 @@ impl fmt::Display for Gap {
                 "the failover waits for the operator {name}, whose pods are lost with the primary. \
                  Writes stop until Kubernetes replaces one, by default after {REPLACED_AFTER}"
             ),
+            Self::NoPod(asker) => write!(f, "{asker} asks for members, but none has a pod"),
             Self::NoExampleNode => f.write_str("it has a member that no example node takes"),
             Self::NewMembers(1) => f.write_str("1 member has no data yet"),
             Self::NewMembers(count) => write!(f, "{count} members have no data yet"),
@@ -190,6 +197,12 @@ fn lacks_primary(view: &View<'_>, key: &GroupKey, group: &Group, definition: &De
         && members().any(|member| health(member).is_ready())
         && group.pods().any(|pod| pod.labels.contains_key(&role.key))
         && !view.snapshot().groups().is_redis_cluster(key)
+}
+
+/// A database without pods and data may still be set up, as while a Job fills its first volume.
+pub(super) fn no_pod(group: &Group) -> Option<Gap> {
+    let asker = &group.without_pods().filter(|it| !it.is_loss)?.asker;
+    Some(Gap::NoPod(format!("{} {}", asker.kind, asker.name).into()))
 }
 
 /// The real cluster may have a node for such a member.

@@ -146,10 +146,13 @@ impl<'a> GroupStanding<'a> {
         state: State,
         census: &Census,
     ) -> Option<Self> {
-        if view.snapshot().groups().is_helper(key) {
+        let groups = view.snapshot().groups();
+        let mut group = view.group(key);
+        census.absent.add_to(key, &mut group);
+        let stored = groups.get(key).or(group.absence.as_ref().map(|_| &*group));
+        if stored.is_none_or(|stored| groups.only_helps(key, stored)) {
             return None;
         }
-        let group = view.group(key);
         let definition = group.definition().filter(|_| !group.is_empty())?.clone();
         let mut standing = Self::of_group(view, domains, key, group, definition, state);
         if state == State::Now {

@@ -57,5 +57,5 @@ pub(crate) use simulation::{SimulationView, input_notes};
 pub(crate) use steps::sentence;
 pub use table::table;
 pub(crate) use upgrade::upgrade_text;
-pub(crate) use why::stopped_text;
 pub use why::{Detail, waiting_text};
+pub(crate) use why::{podless_text, stopped_text};

@@ -10,7 +10,9 @@ use super::grid::grid;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::steps::StepsText;
-use crate::analysis::explain::{Explanation, SpreadCount, StoppedDatabase, SuggestedChange};
+use crate::analysis::explain::{
+    Explanation, PodlessDatabase, SpreadCount, StoppedDatabase, SuggestedChange,
+};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::framework::describe;
 use crate::model::{PodKey, all_of, any_of};
@@ -46,6 +48,18 @@ pub(crate) fn stopped_text(stopped: &[StoppedDatabase], screen: &Screen) -> Stri
     let others = (!others.is_empty()).then(|| format!("{others} have stopped too."));
     let paint = |line: String| screen.paint(Tone::Danger, screen.wrap("", &line).trim_end()) + "\n";
     lines.chain(others).map(paint).collect()
+}
+
+pub(crate) fn podless_text(
+    all: &[PodlessDatabase],
+    invocation: &Invocation,
+    screen: &Screen,
+) -> String {
+    let paragraphs = all.iter().map(|PodlessDatabase { database, because, steps }| {
+        screen.wrap("", &format!("{database} has no pod, but {because}."))
+            + &StepsText { invocation, screen, indent: "  " }.remedy(steps)
+    });
+    paragraphs.collect()
 }
 
 /// All pods that wait or are down. Pods with the same cause are in one paragraph. Those of stopped

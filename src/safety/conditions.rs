@@ -81,7 +81,7 @@ fn hides_rule(gap: &Gap) -> bool {
         Gap::Nodes(_) | Gap::Quorum | Gap::Release | Gap::NewMembers(_) => false,
         // These concern the loss of a domain or of another database, not of one member.
         Gap::Label { .. } | Gap::Zone(_) | Gap::DataLocation | Gap::Dependency(_) => false,
-        Gap::Provisioner(_) | Gap::NoExampleNode | Gap::ScaledToZero(_) => false,
+        Gap::Provisioner(_) | Gap::NoExampleNode | Gap::NoPod(_) | Gap::ScaledToZero(_) => false,
         // Whatever needs a primary asks for one itself.
         Gap::NoPrimary | Gap::NoOperator | Gap::OperatorLost(_) => false,
     }

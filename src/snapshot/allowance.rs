@@ -115,7 +115,21 @@ impl Snapshot {
         pods
     }
 
-    fn waiting_in<'a>(&'a self, namespace: &'a Str) -> impl Iterator<Item = &'a PodInfo> {
+    /// The pods of the controller with this uid, also the pending ones.
+    pub(super) fn pods_of<'a>(
+        &'a self,
+        namespace: &Str,
+        uid: &'a Str,
+    ) -> impl Iterator<Item = &'a PodInfo> + use<'a> {
+        let pending = self.waiting.get(&(namespace.clone(), uid.clone()));
+        let pending = pending.into_iter().flat_map(|pods| pods.values());
+        self.pods.owned_by(uid).map(|placed| &placed.pod).chain(pending).map(|pod| &**pod)
+    }
+
+    pub(super) fn waiting_in<'a>(
+        &'a self,
+        namespace: &'a Str,
+    ) -> impl Iterator<Item = &'a PodInfo> {
         self.waiting
             .range((namespace.clone(), Str::default())..)
             .take_while(move |((other, _), _)| other == namespace)

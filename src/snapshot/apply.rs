@@ -258,6 +258,7 @@ impl Snapshot {
                 set(controllers, change, |controller| controller.spec.selector)
             }
             ObjectChange::ReplicaSet(change) => {
+                self.groups.change_replica_set(&change);
                 match &change {
                     Change::Upsert(one) => self.set_controller(&one.metadata),
                     Change::Delete { key, uid } => self.remove_controller(&key.namespace, uid),

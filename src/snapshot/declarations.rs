@@ -177,6 +177,10 @@ impl Declarations {
         is_gone
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&PodKey, &CustomResource)> {
+        self.0.iter().flat_map(|(key, namesakes)| namesakes.iter().map(move |it| (key, it)))
+    }
+
     pub(super) fn named(&self, key: &PodKey) -> &[CustomResource] {
         self.0.get(key).map_or(&[], Vec::as_slice)
     }

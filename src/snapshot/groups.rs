@@ -1,5 +1,6 @@
 //! The replica groups of a cluster, kept up to date with every pod that comes or goes.
 
+mod absent;
 mod claims;
 mod controllers;
 mod families;
@@ -7,6 +8,7 @@ mod group;
 mod growth;
 mod peers;
 mod relations;
+mod replica_sets;
 mod sets;
 mod sizes;
 #[cfg(test)]
@@ -19,6 +21,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
+pub(crate) use self::absent::AbsentMembers;
 use self::claims::MemberClaims;
 use self::controllers::Controllers;
 use self::families::Families;
@@ -27,6 +30,7 @@ pub use self::group::{Group, Member, SizeSource};
 pub(crate) use self::growth::CREATED_TOGETHER;
 use self::peers::Peers;
 pub use self::peers::SHARING_MAX;
+use self::replica_sets::ReplicaSet;
 use self::sets::{NodeNeeds, Set};
 pub use self::sets::{Replica, replicas};
 pub(crate) use self::sizes::MemberSize;
@@ -54,6 +58,7 @@ pub struct Groups {
     sizes: Sizes,
     /// The StatefulSets, each with the number of members that it adds to its groups.
     sets: BTreeMap<PodKey, Set>,
+    replica_sets: BTreeMap<PodKey, ReplicaSet>,
     /// The custom resources, which can declare the sizes of groups.
     declarations: Declarations,
     claims: MemberClaims,
@@ -128,14 +133,17 @@ impl Groups {
     /// it is an unrecognized workload that only supports the database, such as routers without data
     /// or a host for backups. The answer depends on other groups, so it is computed on each call.
     pub fn is_helper(&self, key: &GroupKey) -> bool {
-        if self.is_idle(key) {
+        self.by_key.get(key).is_none_or(|group| self.only_helps(key, group))
+    }
+
+    /// Like `is_helper`, for a group that may have no pod.
+    pub(crate) fn only_helps(&self, key: &GroupKey, group: &Group) -> bool {
+        if self.does_not_apply(key, group) {
             return true;
         }
-        let is_guess =
-            |group: &&Group| group.definition().is_some_and(|definition| definition.is_unknown());
-        let Some(group) = self.by_key.get(key).filter(is_guess) else {
+        if group.definition().is_none_or(|definition| !definition.is_unknown()) {
             return false;
-        };
+        }
         if &*key.controller == "StatefulSet" {
             return self.is_without_data(key, group);
         }
@@ -188,11 +196,16 @@ impl Groups {
         catalogue: Option<Catalogue>,
         namespace_labels: impl Fn(&Str) -> Labels,
     ) {
-        let sets = std::mem::take(&mut self.sets);
-        let declarations = std::mem::take(&mut self.declarations);
-        let controllers = std::mem::take(&mut self.controllers);
-        let families = std::mem::take(&mut self.families);
-        *self = Self { catalogue, declarations, controllers, families, ..Self::default() };
+        let Self { sets, replica_sets, declarations, controllers, families, .. } =
+            std::mem::take(self);
+        *self = Self {
+            catalogue,
+            replica_sets,
+            declarations,
+            controllers,
+            families,
+            ..Self::default()
+        };
         for (key, mut set) in sets {
             let labels = namespace_labels(&key.namespace);
             set.wanted.clear();
@@ -446,13 +459,7 @@ impl Groups {
         let Some(catalogue) = &self.catalogue else {
             return Vec::new();
         };
-        let owner = api::OwnerReference {
-            api_version: "apps/v1".into(),
-            kind: "StatefulSet".into(),
-            name: key.name.clone(),
-            uid: set.uid.clone(),
-            controller: Some(true),
-        };
+        let owner = api::OwnerReference::to("apps", "StatefulSet", &key.name, &set.uid);
         let mut found = catalogue.memberships(MemberCandidate {
             namespace: &key.namespace,
             namespace_labels,

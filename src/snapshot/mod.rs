@@ -64,7 +64,7 @@ pub use budgets::{Budget, Budgets};
 pub use columns::{Columns, ResourceId};
 pub use extenders::ExtenderAnswer;
 pub(crate) use extenders::Extenders;
-pub(crate) use groups::CREATED_TOGETHER;
+pub(crate) use groups::{AbsentMembers, CREATED_TOGETHER};
 pub use groups::{Group, Groups, Member, SizeSource};
 pub(crate) use identity::Identity;
 #[doc(hidden)] // Its name in the first release.

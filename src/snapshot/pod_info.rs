@@ -3,6 +3,7 @@
 use std::sync::{Arc, LazyLock};
 
 use super::container_sizes::ContainerSize;
+use super::groups::CREATED_TOGETHER;
 use super::mobility::Mobility;
 use super::orphans::Orphan;
 use super::pod_volumes::{Exclusive, PodVolume};
@@ -12,7 +13,7 @@ use crate::api;
 use crate::api::requests::{self, Usage};
 use crate::api::wait::WaitRecord;
 use crate::groups::Software;
-use crate::model::{Labels, PodKey, Resources, Str};
+use crate::model::{Labels, PodKey, Resources, Str, later};
 
 /// A pod, converted once to the form that decisions read, with its requests and its usage.
 ///
@@ -79,6 +80,8 @@ pub struct Template {
     pub(crate) containers: Arc<[ContainerSize]>,
     /// Whether some requests or limits of the containers are defaults from a LimitRange.
     pub(crate) has_defaults: bool,
+    /// Whether the kubelet has reported the pod as not ready ever since it started.
+    pub(crate) is_unready_from_start: bool,
     /// The record of the pod's wait for a safer failure domain. The few pods that have one cannot
     /// share their `Template` with other pods.
     pub(crate) wait: Option<Arc<WaitRecord>>,
@@ -250,6 +253,10 @@ impl Template {
             mobility: Mobility::of(pod),
             containers: ContainerSize::all(&pod.spec).into(),
             has_defaults: pod.metadata.annotations.contains_key(api::admission::DEFAULTED),
+            is_unready_from_start: pod
+                .unready_since()
+                .zip(pod.status.start_time)
+                .is_some_and(|(since, start)| since <= later(start, CREATED_TOGETHER)),
             wait: WaitRecord::of(pod).map(Arc::new),
             runs_once: matches!(&*pod.spec.restart_policy, "Never" | "OnFailure"),
             requests: requests::requests(pod),

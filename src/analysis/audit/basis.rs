@@ -112,6 +112,7 @@ fn facts(group: &GroupStanding<'_>) -> Vec<Fact> {
         (SizeSource::Policy, _) => Fact::read(size, "spec.desiredSize of the policy"),
         (SizeSource::CustomResource, Some(from)) => Fact::read(size, &from.field),
         (SizeSource::StatefulSet, _) => Fact::read(size, "spec.replicas of its StatefulSets"),
+        _ if group.pods.absence.is_some() => Fact::read(size, "spec.replicas of its ReplicaSets"),
         _ => Fact::assumed(format!("{size}, as its pods suggest")),
     }];
     // The running database has reported which pods are members of this group. The number of members

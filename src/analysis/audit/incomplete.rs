@@ -21,13 +21,14 @@ pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
     // are real risks in the cluster, so they get a higher severity.
     let severity = match gap {
         Gap::NoPrimary | Gap::NoOperator => Severity::High,
-        Gap::DataLocation => Severity::Medium,
+        Gap::DataLocation | Gap::NoPod(_) => Severity::Medium,
         _ => Severity::Low,
     };
     let meaning = match gap {
         Gap::NoPrimary => "the database may take no writes now",
         Gap::NoOperator => "the database stops if its primary fails",
         Gap::NoExampleNode => "the database is not judged",
+        Gap::NoPod(_) => "the database may be down, or may not be set up yet",
         Gap::NewMembers(_) => "Quorate cannot tell how many members the database counts now",
         Gap::ScaledToZero(_) => "the database may lack a part of its data",
         _ => "Quorate cannot tell all failures that stop the database",
@@ -140,6 +141,7 @@ fn remedy(gap: &Gap) -> String {
         Gap::NoExampleNode => {
             "audit the rendered manifests with the cluster or its dump".to_owned()
         }
+        Gap::NoPod(_) => "if it is not new, read its events and the log of its operator".to_owned(),
         Gap::NewMembers(_) => "ask again when the new members are ready".to_owned(),
         Gap::ScaledToZero(_) => {
             "scale it up again, or delete the StatefulSet if it is not needed".to_owned()

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::report::{Finding, FindingKind, Remedy, Severity};
 use super::words;
+use crate::analysis::explain::describe_asker;
 use crate::analysis::replay::Replay;
 use crate::model::Str;
 use crate::placement::{DownReason, FailureDomains, Gap, GroupStanding, Rating, Serves, Stops};
@@ -31,7 +32,7 @@ pub(super) fn finding(
     }
     let is_short = group.placed < group.size;
     let is_whole = !is_short && (down.is_empty() || group.availability.lost == 0);
-    if is_whole || group.gaps.contains(&Gap::NoExampleNode) {
+    if is_whole || group.gaps.iter().any(|it| matches!(it, Gap::NoExampleNode | Gap::NoPod(_))) {
         return None;
     }
 
@@ -166,6 +167,12 @@ fn find_missing(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
 }
 
 fn find_uncreated(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
+    if let Some(asker) = group.pods.absence.as_ref().map(|it| &it.asker) {
+        return Step::inspect(
+            format!("first find out why {} {} lacks pods", asker.kind, asker.name),
+            describe_asker(&group.key.namespace, asker),
+        );
+    }
     let placed: BTreeSet<&str> =
         group.pods.members.values().map(|member| &*member.pod.key.name).collect();
     let mut replicas = view.snapshot().groups().replicas_of(&group.key);

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use crate::model::{all_of, counted};
-use crate::placement::{FailureDomains, GroupStanding, State, Topology};
+use crate::placement::{Census, FailureDomains, GroupStanding, State, Topology};
 use crate::snapshot::{Overlay, PodInfo, View};
 
 /// The most missing members that a message names. Four is usually enough, because a database of
@@ -56,7 +56,9 @@ impl StoppedDatabase {
             };
             let because = format!("{subject} has no quorum ({unmet})");
             let groups = parts.iter().map(|part| part.key.to_string()).collect();
-            let has_run = short.placed > 0 || view.snapshot().has_volumes(&short.key);
+            let has_run = short.placed > 0
+                || short.pods.absence.is_some()
+                || view.snapshot().has_volumes(&short.key);
             Some((!is_own, Self { database, because, has_run, groups }))
         });
         let mut found: Vec<(bool, Self)> = found.collect();
@@ -75,6 +77,7 @@ impl GonePeers {
     ) -> Option<Self> {
         let view = view.snapshot().view();
         let domains = FailureDomains::of(&view, &Topology::default());
+        let census = Census::of_report(&view, Some(&pod.key.namespace));
         view.memberships(pod).iter().find_map(|membership| {
             let mut healed = Overlay::default();
             for member in view.group(&membership.key).voters().filter(|it| runs(&it.pod)) {
@@ -82,7 +85,8 @@ impl GonePeers {
                 healed.relocate(&Arc::new(ready), member.node);
             }
             let healed = view.with(healed);
-            let group = GroupStanding::of(&healed, &domains, &membership.key)?;
+            let group =
+                GroupStanding::counted(&healed, &domains, &membership.key, State::Now, &census)?;
             (group.is_down() && group.serves().is_no()).then(|| Self::in_group(&group))?
         })
     }

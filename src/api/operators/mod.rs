@@ -5,6 +5,7 @@ pub(crate) mod ceph;
 pub(crate) mod claims;
 mod fields;
 mod harmless;
+mod own_pods;
 mod pods;
 mod rules;
 #[cfg(test)]
@@ -15,6 +16,7 @@ use serde_json::{Value, json};
 use self::fields::list;
 pub(crate) use self::fields::text;
 pub(crate) use self::harmless::{changed_fields, is_harmless};
+pub(crate) use self::own_pods::OwnPods;
 pub(crate) use self::pods::{Members, OperatorBudgets};
 use self::rules::Resource;
 use super::ObjectMeta;
@@ -79,7 +81,7 @@ const OPERATORS: &[Operator] = &[
     row("rook-ceph", "CephObjectZone.ceph.rook.io", ceph::store).listed_as("cephobjectzones"),
     row("stackgres", "SGCluster.stackgres.io", rules::stackgres),
     row("strimzi", "Kafka.kafka.strimzi.io", rules::kafka).with_pods(pods::kafka),
-    row("strimzi", "KafkaNodePool.kafka.strimzi.io", |_| None).with_pods(pods::kafka_pool),
+    row("strimzi", "KafkaNodePool.kafka.strimzi.io", rules::kafka_pool).with_pods(pods::kafka_pool),
     row("tidb-operator-v1", "TidbCluster.pingcap.com", rules::tidb),
     row("victoriametrics", "VMCluster.operator.victoriametrics.com", rules::victoriametrics),
     row("vitess", "VitessCluster.planetscale.com", rules::vitess).listed_as("vitessclusters"),
@@ -170,6 +172,14 @@ impl<'a> Reading<'a> {
             labels.iter().all(|(key, value)| label(key).map(Str::as_str) == value.as_str())
         })
     }
+}
+
+/// Whether the user has told the operator to run no pods. Released dumps store that only as a
+/// doubt.
+pub(crate) fn is_switched_off(spec: &Value) -> bool {
+    let mut components = list(&spec["componentSpecs"]).chain([spec]);
+    components.any(|it| it["stop"] == true)
+        || [rules::HIBERNATES, rules::SHUT_DOWN].contains(&text(&spec[FIELD]["doubt"]))
 }
 
 pub(crate) fn withholds_votes(spec: &Value) -> bool {

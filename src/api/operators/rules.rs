@@ -8,7 +8,8 @@ use crate::api::ObjectMeta;
 use crate::model::Str;
 
 const STANDBY: &str = "it follows another cluster, and takes no writes";
-const SHUT_DOWN: &str = "it is shut down";
+pub(super) const HIBERNATES: &str = "it hibernates";
+pub(super) const SHUT_DOWN: &str = "it is shut down";
 const GALERA_VOTES: &str = "its configuration changes the votes of Galera";
 const NEVER_LEADS: &str = "a member with priority 0 cannot become the primary";
 /// MongoDB allows no more.
@@ -42,8 +43,8 @@ pub(super) fn cloudnative_pg(Resource { meta, spec, .. }: &mut Resource<'_>) -> 
     let fenced: Value =
         serde_json::from_str(annotation("cnpg.io/fencedInstances")).unwrap_or_default();
     first([
+        (annotation("cnpg.io/hibernation") == "on", HIBERNATES),
         (replica["enabled"].as_bool().unwrap_or(follows), STANDBY),
-        (annotation("cnpg.io/hibernation") == "on", "it hibernates"),
         (list(&fenced).next().is_some(), "instances are fenced, and do not fail over"),
         (
             annotation("cnpg.io/reconciliationLoop") == "disabled",
@@ -59,6 +60,13 @@ pub(super) fn cloudnative_pg(Resource { meta, spec, .. }: &mut Resource<'_>) -> 
         ),
         (!annotation("cnpg.io/podPatch").is_empty(), "a patch may change where its pods go"),
     ])
+}
+
+/// Turns the roles into switches, because the decoder keeps no texts.
+pub(super) fn kafka_pool(Resource { spec, .. }: &mut Resource<'_>) -> Doubt {
+    let roles = spec["roles"].as_array()?.iter().filter_map(Value::as_str);
+    spec["roles"] = roles.map(|role| (role, true)).collect();
+    None
 }
 
 pub(super) fn crunchy(Resource { spec, .. }: &mut Resource<'_>) -> Doubt {

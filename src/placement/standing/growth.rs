@@ -26,9 +26,25 @@ impl<'a> GroupStanding<'a> {
         if self.availability.lost == 0 || growth == Growth::None {
             return;
         }
-        let Some(old) = view.snapshot().established(&self.key, &self.pods, &self.definition) else {
-            return;
-        };
+        // Two rebuilt members of three look like two first pods. So these count as new only if the
+        // old members alone can spare one.
+        let first = (growth == Growth::NeverReady).then(|| self.before_growth(view, domains, true));
+        let old = first.flatten().filter(Self::is_tolerant);
+        if let Some(old) = old.or_else(|| self.before_growth(view, domains, false)) {
+            self.gaps.push(Gap::NewMembers(self.size - old.size));
+            self.established = Some(Box::new(old));
+        }
+    }
+
+    fn before_growth(
+        &self,
+        view: &View<'a>,
+        domains: &FailureDomains,
+        counts_first_pods: bool,
+    ) -> Option<Self> {
+        let snapshot = view.snapshot();
+        let old =
+            snapshot.established(&self.key, &self.pods, &self.definition, counts_first_pods)?;
         let definition =
             Arc::new(Definition { desired_size: Some(old.size), ..(*self.definition).clone() });
         let group = Cow::Owned(old.group);
@@ -42,10 +58,7 @@ impl<'a> GroupStanding<'a> {
         } else {
             old.has_volumes && standing.tolerance > self.tolerance
         };
-        if is_better {
-            self.gaps.push(Gap::NewMembers(self.size - old.size));
-            self.established = Some(Box::new(standing));
-        }
+        is_better.then_some(standing)
     }
 
     /// The gap, if only new members prove that the group stops without these pods.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::GroupStanding;
 use crate::groups::{Backend, Engine, GroupKey};
 use crate::model::Str;
-use crate::placement::gaps::lacks_example_node;
+use crate::placement::gaps::{lacks_example_node, no_pod};
 use crate::placement::{Census, FailureDomains, Gap, State, ZONE};
 use crate::snapshot::{Domain, Group, Member, NodeIndex, View};
 
@@ -122,6 +122,9 @@ pub(super) fn doubt(
     domains: &FailureDomains,
     group: &GroupStanding<'_>,
 ) -> Option<Gap> {
+    if group.pods.without_pods().is_some() {
+        return no_pod(&group.pods);
+    }
     if lacks_example_node(view, &group.pods) {
         return Some(Gap::NoExampleNode);
     }

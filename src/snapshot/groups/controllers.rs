@@ -29,6 +29,10 @@ impl Controllers {
         std::iter::successors(owner, next).take(DEPTH_MAX).collect()
     }
 
+    pub fn parent(&self, uid: &Str) -> Option<&OwnerReference> {
+        self.parents.get(uid)
+    }
+
     /// Returns this uid and the uids of all objects that its object controls, directly or
     /// indirectly.
     pub fn below(&self, uid: &Str) -> Vec<Str> {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::absent::Absence;
 use crate::groups::{
     Counting, Definition, Fact, GroupKey, InitialPrimary, MEMBERS_MAX, Membership, Primary, Rule,
     ordinal, suggests_database,
@@ -54,6 +55,9 @@ pub struct Group {
     live: u32,
     /// The alphabetically first name of a StatefulSet that owns a voter on a node.
     first_owner: Option<Str>,
+    /// The members without a pod that something other than a StatefulSet asks for. Only the copy
+    /// of a report has them.
+    pub(crate) absence: Option<Arc<Absence>>,
 }
 
 #[derive(Clone, Debug)]
@@ -205,8 +209,20 @@ impl Group {
         if let Some(size) = definition.desired_size {
             return (size, SizeSource::Policy);
         }
+        let own = self.size_by_pods(definition);
+        let asked = self.absence.as_ref().filter(|asked| asked.size > own.0);
+        asked.map_or(own, |asked| (asked.size, asked.source))
+    }
+
+    /// How many voters have a pod, without the extra ones of a rollout.
+    pub(super) fn seen(&self) -> u32 {
+        u32::try_from(self.voting_pods().count() - self.surge()).unwrap_or(u32::MAX)
+    }
+
+    /// The size that follows from the pods, from what they name, and from StatefulSets.
+    fn size_by_pods(&self, definition: &Definition) -> (u32, SizeSource) {
         let count = |pods: usize| u32::try_from(pods).unwrap_or(u32::MAX);
-        let seen = count(self.voting_pods().count() - self.surge());
+        let seen = self.seen();
         let of_sets = match self.wanted {
             0 => 0,
             _ if definition.rule == Rule::MastersMajority => 0,
@@ -360,8 +376,14 @@ impl Group {
     /// `other` has claims, or if this group is a single pod whose image differs from that of the
     /// several pods of `other`.
     pub(super) fn helps(&self, other: &Self) -> bool {
-        let has_claims = |group: &Self| group.pods().any(|pod| pod.has_claims());
-        let size = |group: &Self| group.pods().count().max(group.wanted as usize);
+        let has_claims = |group: &Self| {
+            group.pods().any(|pod| pod.has_claims())
+                || group.absence.as_ref().is_some_and(|it| it.has_claims)
+        };
+        let size = |group: &Self| {
+            let asked = group.absence.as_ref().map_or(group.wanted, |it| it.size);
+            group.pods().count().max(asked as usize)
+        };
         let program = |group: &Self| group.pods().next().map(|pod| pod.template.program.clone());
         let is_alone = size(self) == 1 && size(other) > 1 && program(self) != program(other);
         is_alone || (!has_claims(self) && has_claims(other))
@@ -392,7 +414,15 @@ impl Group {
 
     /// Whether the group has no pods and asks for none, as when its StatefulSet is scaled to zero.
     pub(crate) fn is_empty(&self) -> bool {
-        self.members.is_empty() && self.waiting.is_empty() && self.wanted == 0 && self.arbiters == 0
+        self.pods().next().is_none()
+            && self.wanted == 0
+            && self.arbiters == 0
+            && self.absence.is_none()
+    }
+
+    /// What asks for the members of a group that has no pod at all, unless a StatefulSet does.
+    pub(crate) fn without_pods(&self) -> Option<&Absence> {
+        self.absence.as_deref().filter(|_| self.pods().next().is_none())
     }
 
     /// Returns the alphabetically first StatefulSet with voters. It is taken as the main one,

@@ -20,6 +20,10 @@ use crate::snapshot::{PodInfo, Snapshot};
 /// pod and its claims, or several members.
 pub(crate) const CREATED_TOGETHER: Duration = Duration::from_secs(5);
 
+/// A pod that is created within this time of its claim is taken as the first one on it. An operator
+/// such as Strimzi creates other objects in between.
+const FIRST_POD_WITHIN: Duration = Duration::from_secs(30);
+
 /// A group as it was before it began to grow.
 pub(crate) struct Established {
     pub group: Group,
@@ -39,12 +43,13 @@ struct Voter<'a> {
 impl Snapshot {
     /// Returns the group without the members that are being added to it. Returns None if no member
     /// is new, if the database has never run, or if new members cannot be recognized, as in
-    /// manifests.
+    /// manifests. With `counts_first_pods`, a member is also new while its first pod starts.
     pub(crate) fn established(
         &self,
         key: &GroupKey,
         group: &Group,
         definition: &Definition,
+        counts_first_pods: bool,
     ) -> Option<Established> {
         let (size, source) = group.size(definition);
         // New members cannot be recognized in manifests, where all pods are new, or if Quorate may
@@ -66,10 +71,16 @@ impl Snapshot {
 
         let voters = self.voters(key, group);
         let uncreated = match source {
+            _ if group.absence.as_ref().is_some_and(|it| it.is_loss) => 0,
             SizeSource::CustomResource => self.left_to_operator(key, size, &voters),
             _ => 0,
         };
-        let (new, old) = self.split_off_new(key, voters, has_volumes);
+        let oldest = voters.iter().filter_map(|voter| self.claims_created(voter)).min();
+        let oldest = oldest.filter(|_| counts_first_pods);
+        let lacks_data = |voter: &Voter<'_>| {
+            self.lacks_data(voter) || oldest.is_some_and(|it| self.has_never_served(voter, it))
+        };
+        let (new, old) = self.split_off_new(key, voters, has_volumes, lacks_data);
         let left = (size as usize).saturating_sub(new.len() + uncreated).max(old.len());
         let left = u32::try_from(left).ok().filter(|left| *left < size)?;
 
@@ -119,6 +130,7 @@ impl Snapshot {
         key: &GroupKey,
         mut voters: Vec<Voter<'a>>,
         has_volumes: bool,
+        lacks_data: impl Fn(&Voter<'_>) -> bool,
     ) -> (Vec<Voter<'a>>, Vec<Voter<'a>>) {
         voters.sort_by_cached_key(|it| (it.stem().to_owned(), Reverse(ordinal(&it.name))));
         let mut is_new = Vec::new();
@@ -140,7 +152,7 @@ impl Snapshot {
                     let times = created.zip(oldest).filter(|_| !starts_in_order);
                     times.is_none_or(|(own, oldest)| own > later(oldest, CREATED_TOGETHER))
                 });
-                is_new.push(may_grow && !is_replaced && self.lacks_data(voter));
+                is_new.push(may_grow && !is_replaced && lacks_data(voter));
                 if is_new.last() == Some(&false) {
                     behind = Some(behind.map_or(created, |oldest| oldest.min(created)));
                 }
@@ -169,6 +181,20 @@ impl Snapshot {
             _ => false,
         };
         !may_have_run && !voter.claims.iter().any(|claim| self.volumes.has_or_had_volume(claim))
+    }
+
+    /// Whether the voter is the first pod on its claims, and was never ready. The claims must be
+    /// younger than the group's `oldest` one: after a restore, all are new.
+    fn has_never_served(&self, voter: &Voter<'_>, oldest: Timestamp) -> bool {
+        let was_never_ready = |pod: &&Arc<PodInfo>| {
+            pod.template.is_unready_from_start || (pod.starting && !pod.unready && !pod.ready)
+        };
+        let created = voter.pod.filter(was_never_ready).and_then(|pod| pod.creation_time());
+        let is_new = |(pod, claim)| {
+            pod <= later(claim, FIRST_POD_WITHIN) && claim > later(oldest, CREATED_TOGETHER)
+        };
+        created.zip(self.claims_created(voter)).is_some_and(is_new)
+            && !voter.claims.iter().any(|claim| self.volumes.had_earlier_volume(claim))
     }
 
     /// Returns how many new members the operator has yet to create. These are the members that are

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use super::{Group, Groups};
-use crate::api::OwnerReference;
 use crate::api::coordinators::{Coordinator, coordinators, names_coordinator};
+use crate::api::{CustomResource, OwnerReference};
 use crate::groups::{
     Address, Applies, Backend, GroupKey, InContainer, REDIS_CLUSTER, Rule, SENTINELS, Seat, Vacancy,
 };
-use crate::model::{PodKey, Str};
+use crate::model::{Labels, PodKey, Str};
 use crate::snapshot::{Owners, PodInfo};
 
 /// The labels with the name of a Helm release.
@@ -92,7 +92,10 @@ impl Groups {
     /// Whether a group's requirement can be ignored, because it does not apply to this database or
     /// because another requirement already implies it. Also true if the group does not exist.
     pub(crate) fn is_idle(&self, key: &GroupKey) -> bool {
-        let Some(group) = self.by_key.get(key) else { return true };
+        self.by_key.get(key).is_none_or(|group| self.does_not_apply(key, group))
+    }
+
+    pub(super) fn does_not_apply(&self, key: &GroupKey, group: &Group) -> bool {
         let is_implied = || self.siblings(key).any(|(_, other)| other.implies(group));
         match group.applies() {
             Applies::Always => false,
@@ -229,6 +232,28 @@ impl Groups {
             .map(|matches| find(&client.namespace, matches))
             .find(|found| !found.is_empty())
             .unwrap_or_default()
+    }
+
+    /// Whether a group or a StatefulSet belongs to this custom resource. Operators show that in
+    /// different ways, so any owner or label with its name counts. A pooler is no database.
+    pub(super) fn has_part_of(&self, key: &PodKey, resource: &CustomResource) -> bool {
+        let is_owner = |it: &&OwnerReference| it.name == key.name && it.kind == resource.kind;
+        let has_name = |labels: &Labels| labels.iter().any(|(_, value)| *value == key.name);
+        let is_own =
+            |pod: &Arc<PodInfo>| has_name(&pod.labels) || self.owners(pod).iter().any(is_owner);
+        let sets = self.sets.range(PodKey::new(key.namespace.clone(), "")..);
+        let mut sets = sets.take_while(|(name, _)| name.namespace == key.namespace);
+        let mut groups = self.in_namespace(&key.namespace).filter(|(_, it)| !it.is_entry_point());
+        self.of_database(&key.namespace, &key.name).any(|(_, it)| !it.is_entry_point())
+            || groups.any(|(_, group)| group.pods().any(is_own))
+            || sets.any(|(_, set)| {
+                has_name(&set.labels)
+                    || self
+                        .controllers
+                        .above(self.controllers.parent(&set.uid))
+                        .iter()
+                        .any(is_owner)
+            })
     }
 
     fn in_namespace(&self, namespace: &Str) -> impl Iterator<Item = (&GroupKey, &Group)> + use<'_> {

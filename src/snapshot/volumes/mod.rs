@@ -114,6 +114,12 @@ impl Volumes {
             || self.claimed.get(claim).is_some_and(|volumes| !volumes.is_empty())
     }
 
+    /// Whether a retained volume shows that an earlier claim had this name.
+    pub(crate) fn had_earlier_volume(&self, key: &PodKey) -> bool {
+        let own = self.claim(key).map(|claim| &claim.volume);
+        self.claimed.get(key).into_iter().flatten().any(|volume| Some(volume) != own)
+    }
+
     /// Returns any one volume of a class. A volume with a node affinity is preferred.
     pub(crate) fn example_of(&self, class: &str) -> Option<&Arc<VolumeInfo>> {
         self.volume(self.places.example(class)?)

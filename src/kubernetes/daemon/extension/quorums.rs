@@ -13,7 +13,7 @@ use crate::groups::GroupKey;
 use crate::kubernetes::daemon::questions::Questions;
 use crate::model::{PodKey, Str, any_of};
 use crate::placement::map::{DECLARED, StoppingDomains, stops_without};
-use crate::placement::{FailureDomains, GroupStanding, HOST, Health, Serves, Stops};
+use crate::placement::{self, Census, FailureDomains, GroupStanding, HOST, Health, Serves, Stops};
 use crate::snapshot::View;
 
 pub(super) const API_VERSION: &str = "status.quorate.dev/v1alpha1";
@@ -86,11 +86,13 @@ impl Quorums {
     async fn compute(&self) -> Result<State, String> {
         let mut state = State::new();
         let mut last: Option<GroupKey> = None;
+        let census = Arc::new(self.questions.ask(|view, _| Census::of_report(view, None)).await?);
         loop {
+            let census = census.clone();
             let found = self.questions.ask(move |view, domains| {
-                let keys = view.snapshot().groups().after(last.as_ref()).take(GROUPS_PER_TURN);
-                let quorum = |key| Quorum::of(view, domains, key);
-                keys.map(|(key, _)| (key.clone(), quorum(key))).collect::<Vec<_>>()
+                let keys = census.keys(view, last.as_ref(), GROUPS_PER_TURN).into_iter();
+                let quorum = |key| Quorum::of(view, domains, key, &census);
+                keys.map(|key| (key.clone(), quorum(key))).collect::<Vec<_>>()
             });
             let found = found.await?;
             let Some((key, _)) = found.last() else { return Ok(state) };
@@ -118,8 +120,13 @@ fn name_of(group: &GroupKey, taken: &State) -> PodKey {
 }
 
 impl Quorum {
-    fn of(view: &View<'_>, domains: &FailureDomains, key: &GroupKey) -> Option<Self> {
-        let group = GroupStanding::of(view, domains, key)?;
+    fn of(
+        view: &View<'_>,
+        domains: &FailureDomains,
+        key: &GroupKey,
+        census: &Census,
+    ) -> Option<Self> {
+        let group = GroupStanding::counted(view, domains, key, placement::State::Now, census)?;
         let voters = group.pods.voters();
         let ready = voters.filter(|member| Health::of(view, &member.pod, member.node).is_ready());
 

@@ -1,0 +1,41 @@
+//! Databases that have no pod, so that no list of pods shows them.
+
+use serde::Serialize;
+
+use crate::api::OwnerReference;
+use crate::model::counted;
+use crate::placement::GroupStanding;
+use crate::steps::{Command, Step};
+
+#[derive(Debug, Serialize)]
+pub(crate) struct PodlessDatabase {
+    /// The name of its group, as in the audit.
+    pub database: String,
+    pub because: String,
+    pub steps: Vec<Step>,
+}
+
+impl PodlessDatabase {
+    pub(crate) fn of(group: &GroupStanding<'_>) -> Option<Self> {
+        let asker = &group.pods.without_pods()?.asker;
+        let members = counted(group.size as usize, "member");
+        let text = match asker.is_custom() {
+            true => "read its status and its events, and then the log of its operator",
+            false => "read its events",
+        };
+        Some(Self {
+            database: group.key.to_string(),
+            because: format!("{} {} asks for {members}", asker.kind, asker.name),
+            steps: vec![Step::inspect(text, describe_asker(&group.key.namespace, asker))],
+        })
+    }
+}
+
+/// The command that shows why an object does not get its pods.
+pub(crate) fn describe_asker(namespace: &str, asker: &OwnerReference) -> Command {
+    Command::kubectl("describe").namespace(namespace).resource(
+        asker.group(),
+        &asker.kind,
+        &asker.name,
+    )
+}
