@@ -12,6 +12,7 @@ pub(crate) mod extenders;
 pub(crate) mod forecast;
 pub mod plan;
 pub mod policy_status;
+pub(crate) mod present;
 pub(crate) mod recovery;
 pub(crate) mod replay;
 mod roles;

@@ -53,9 +53,14 @@ pub struct OwnerReference {
 impl OwnerReference {
     /// The reference that the pods of this controller have. Nothing reads the version.
     pub(crate) fn to(group: &str, kind: &str, name: &Str, uid: &Str) -> Self {
-        let (name, uid) = (name.clone(), uid.clone());
         let api_version = format!("{group}/v1").into();
-        Self { api_version, kind: kind.into(), name, uid, controller: Some(true) }
+        Self {
+            api_version,
+            kind: kind.into(),
+            name: name.clone(),
+            uid: uid.clone(),
+            controller: Some(true),
+        }
     }
 
     /// The API group; empty for the core group.

@@ -45,6 +45,8 @@ pub(crate) struct NodePool {
     /// Whether Karpenter adds the nodes. It chooses their zones and types, and sets no custom label
     /// that the pool does not name.
     pub is_of_karpenter: bool,
+    /// Whether Karpenter replaces a node even if pods or budgets forbid their eviction.
+    pub has_grace_period: bool,
     pub taints: Vec<Taint>,
     /// How much of each limited resource the pool may still add.
     pub headroom: BTreeMap<Str, Quantity>,
@@ -99,6 +101,8 @@ struct NodeSpec {
     requirements: Option<Vec<NodeSelectorRequirement>>,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
     taints: Vec<Taint>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    termination_grace_period: Option<Value>,
 }
 
 impl NodePool {
@@ -123,6 +127,7 @@ impl NodePool {
             zones,
             requirements,
             is_of_karpenter,
+            has_grace_period: node.termination_grace_period.is_some(),
             taints: node.taints,
             headroom: spec.limits,
             launched: spec.launched.unwrap_or(0),

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, anyhow, ensure};
 
+use crate::analysis::audit::upgrade::LOST_DATA;
 use crate::model::{Str, yaml_problem_in};
 
 const EXPECTED: &str = "expected lines such as `shop/queue: the reason`";
@@ -50,7 +51,11 @@ fn entries(text: &str) -> Vec<(usize, String)> {
 }
 
 fn split(entry: &str) -> Option<(String, Str)> {
-    let (name, reason) = entry.split_once(':')?;
+    // The colon in `lost-data:db/orders` is part of the name.
+    let rest = entry.trim_start_matches(['"', '\'']).strip_prefix(LOST_DATA);
+    let rest = rest.filter(|rest| !rest.starts_with(char::is_whitespace)).unwrap_or(entry);
+    let (_, reason) = rest.split_once(':')?;
+    let name = entry.strip_suffix(reason)?.strip_suffix(':')?;
     let name = name.trim().trim_matches(['"', '\'']);
     let reason = reason.trim();
     let is_yaml = reason.starts_with(['"', '\''])

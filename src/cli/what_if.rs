@@ -72,12 +72,14 @@ struct DrainArgs {
 }
 
 /// A reason for a drain to fail a job.
-#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum DrainGate {
     /// A database may be down, or lose data in an upgrade. In `drain`, even a restart counts.
     Stop,
     /// A drain would not complete, or may not.
     Blocked,
+    /// Only in `upgrade`: data would be deleted, also if the platform replaces its nodes.
+    LostData,
 }
 
 #[derive(Serialize)]
@@ -122,6 +124,10 @@ fn copy_of(cluster: &mut Cluster) -> Snapshot {
 }
 
 fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
+    ensure!(
+        !args.fail_on.contains(&DrainGate::LostData),
+        "--fail-on lost-data: a drain does not check this. Use what-if upgrade"
+    );
     let mut cluster = args.scope.read_configured(args.config.as_ref())?;
     require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
     let objects = &cluster.objects;
@@ -192,6 +198,7 @@ impl DrainGate {
                 nodes.any(|node| !node.blocked.is_empty() || node.is_stuck())
                     || !report.may_block.is_empty()
             }
+            Self::LostData => false,
         }
     }
 }

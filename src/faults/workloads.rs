@@ -515,7 +515,7 @@ fn budget(name: &Str, template: &api::Pod, max_unavailable: usize) -> api::PodDi
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::placement::{ClusterStanding, FailureDomains, State, Topology};
+    use crate::placement::{Census, ClusterStanding, FailureDomains, Purpose, Topology};
     use crate::sim::databases::picture;
 
     #[test]
@@ -539,7 +539,8 @@ mod tests {
                 let snapshot = picture(&objects, objects.pods.iter());
                 let view = snapshot.view();
                 let domains = FailureDomains::of(&view, &Topology::default());
-                let cluster = ClusterStanding::in_state(&view, &domains, None, State::Placement);
+                let cluster =
+                    ClusterStanding::counted(&view, &domains, None, Census::of(Purpose::Placement));
                 let rules: Vec<_> = cluster
                     .groups
                     .iter()

@@ -17,8 +17,9 @@ pub(super) fn terms(preset: &str, rule: Rule) -> Terms {
         ("kubeblocks", Rule::Majority) => {
             Terms { promoted_engines: &["postgresql", "redis"], ..Terms::default() }
         }
-        // The operator's members wait for each other in a hook.
-        ("rabbitmq", _) => Terms { needs_no_budget: true, ..Terms::default() },
+        // RabbitMQ's members wait for each other in a hook. A gap in monitoring should not stop
+        // security updates.
+        ("rabbitmq" | "prometheus", _) => Terms { needs_no_budget: true, ..Terms::default() },
         _ => Terms::default(),
     }
 }

@@ -10,13 +10,12 @@ use super::{Gap, GroupStanding, HOST, Serves, State, UnmetRequirement};
 use crate::model::Str;
 use crate::snapshot::NodeSet;
 
-/// Why a database loses pods.
-#[derive(Clone, Copy)]
-pub(crate) enum Cause<'a> {
-    /// These hosts fail. `levels` has the node labels by which they were named, or [`DECLARED`].
-    Failure { hosts: &'a NodeSet, levels: &'a [&'a str] },
-    /// The pods are evicted, and their controllers replace them at once.
-    Eviction,
+/// What fails when a database loses pods. In an eviction nothing does, which is the default.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Cause<'a> {
+    pub hosts: Option<&'a NodeSet>,
+    /// The node labels by which these hosts were named, or [`DECLARED`].
+    pub levels: &'a [&'a str],
 }
 
 pub(crate) enum Answer<'g> {
@@ -55,23 +54,17 @@ impl GroupStanding<'_> {
     /// Why the operator may promote no replica, if the primary is among these pods.
     fn failover_doubt(&self, uids: &BTreeSet<Str>, cause: Cause<'_>) -> Option<Gap> {
         let operator = self.operator.as_ref().filter(|_| self.awaits_operator_without(uids))?;
-        match cause {
-            _ if operator.nodes.is_empty() => Some(Gap::NoOperator),
-            Cause::Failure { hosts, .. } if operator.nodes.iter().all(|it| hosts.contains(*it)) => {
-                Some(Gap::OperatorLost(operator.name.as_str().into()))
-            }
-            Cause::Failure { .. } | Cause::Eviction => None,
+        let is_lost = |node: &_| cause.hosts.is_some_and(|hosts| hosts.contains(*node));
+        match operator.nodes.as_slice() {
+            [] => Some(Gap::NoOperator),
+            nodes => nodes.iter().all(is_lost).then(|| Gap::OperatorLost((&operator.name).into())),
         }
     }
 }
 
 impl Gap {
     /// Whether this missing fact could stop a database that seems to have enough members left.
-    fn bears_on(&self, cause: Cause<'_>, loses_members: bool) -> bool {
-        let levels = match cause {
-            Cause::Failure { levels, .. } => levels,
-            Cause::Eviction => &[],
-        };
+    fn bears_on(&self, Cause { levels, .. }: Cause<'_>, loses_members: bool) -> bool {
         match self {
             // These members count as lost already, so the real outcome cannot be worse.
             Self::Nodes(_) | Self::NewMembers(_) => false,

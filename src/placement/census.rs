@@ -5,35 +5,37 @@
 
 use std::collections::BTreeSet;
 
-use super::{FailureDomains, GroupStanding, Promoters, State};
+use super::{FailureDomains, GroupStanding, Promoters};
 use crate::groups::GroupKey;
 use crate::snapshot::{AbsentMembers, View};
 
 /// Which members count. The default is for decisions: the scheduler, the guard and repair.
 #[derive(Debug, Default)]
 pub(crate) struct Census {
+    pub(super) purpose: Purpose,
     pub(super) absent: AbsentMembers,
-    pub(super) growth: Growth,
 }
 
-/// Which missing members may be new, and so no lost copies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Growth {
-    None,
+pub(crate) enum Purpose {
+    /// All members that have a node count as healthy.
+    Placement,
+    /// No member is new. They only look so: a simulation shows no claims, or places all at once.
+    Simulation,
+    /// A member without a volume can be new, and so no lost copy.
     #[default]
-    WithoutVolume,
-    /// Also first pods on new volumes that were never ready.
-    NeverReady,
+    Decision,
+    /// So can a first pod that was never ready. Members without a pod count too.
+    Report,
 }
 
 impl Census {
     pub(crate) fn of_report(view: &View<'_>, namespace: Option<&str>) -> Self {
-        Self { absent: AbsentMembers::of(view.snapshot(), namespace), growth: Growth::NeverReady }
+        Self { purpose: Purpose::Report, absent: AbsentMembers::of(view.snapshot(), namespace) }
     }
 
-    /// In a simulation, members only look new: it shows no claims, or places all members at once.
-    pub(crate) fn of_simulation() -> Self {
-        Self { growth: Growth::None, ..Self::default() }
+    pub(crate) fn of(purpose: Purpose) -> Self {
+        Self { purpose, ..Self::default() }
     }
 
     /// The first `most` groups after the group `last`.
@@ -54,17 +56,12 @@ impl Census {
         view: &View<'a>,
         domains: &FailureDomains,
         keys: impl IntoIterator<Item = &'k GroupKey>,
-        state: State,
     ) -> Vec<GroupStanding<'a>> {
         let promoters = Promoters::new(view);
-        let groups = keys.into_iter().filter(|key| is_shown(view, key)).filter_map(|key| {
-            let mut group = GroupStanding::counted(view, domains, key, state, self)?;
-            if state == State::Now {
-                promoters.add_to(&mut group);
-            }
-            Some(group)
-        });
-        groups.collect()
+        let keys = keys.into_iter().filter(|key| is_shown(view, key));
+        let groups = keys.filter_map(|key| GroupStanding::counted(view, domains, key, self));
+        let is_now = self.purpose != Purpose::Placement;
+        groups.map(|group| if is_now { promoters.with_operator(group) } else { group }).collect()
     }
 }
 

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::availability::State;
 use super::census::Census;
 use super::domains::FailureDomains;
 use super::map::{DECLARED, StoppingDomains, stops_without};
@@ -87,29 +86,18 @@ impl<'a> ClusterStanding<'a> {
         domains: &FailureDomains,
         namespace: Option<&str>,
     ) -> Self {
-        Self::in_state(view, domains, namespace, State::Now)
-    }
-
-    pub(crate) fn in_state(
-        view: &View<'a>,
-        domains: &FailureDomains,
-        namespace: Option<&str>,
-        state: State,
-    ) -> Self {
-        let census = (state == State::Now).then(|| Census::of_report(view, namespace));
-        Self::counted(view, domains, namespace, state, census.unwrap_or_default())
+        Self::counted(view, domains, namespace, Census::of_report(view, namespace))
     }
 
     pub(crate) fn counted(
         view: &View<'a>,
         domains: &FailureDomains,
         namespace: Option<&str>,
-        state: State,
         census: Census,
     ) -> Self {
         let keys = census.keys(view, None, usize::MAX).into_iter();
         let keys = keys.filter(|key| namespace.is_none_or(|namespace| key.namespace == namespace));
-        let groups = census.groups(view, domains, keys, state);
+        let groups = census.groups(view, domains, keys);
         let mut totals = Totals::default();
         groups.iter().for_each(|group| totals.add(group, domains));
         Self { groups, totals, census }
@@ -127,7 +115,7 @@ impl<'a> ClusterStanding<'a> {
         let is_client =
             |it: &&GroupStanding<'_>| it.dependencies.iter().any(|it| own.contains(&it.key));
         let keys = self.groups.iter().filter(is_client).map(|it| &it.key).chain(&own);
-        self.census.groups(view, domains, BTreeSet::from_iter(keys), State::Now)
+        self.census.groups(view, domains, BTreeSet::from_iter(keys))
     }
 
     /// What the loss of any hosts does to these groups.
@@ -228,7 +216,7 @@ impl Survey {
         let keys = self.census.keys(view, self.last.as_ref(), groups_max);
         self.last = keys.last().copied().cloned();
         let is_unfinished = keys.len() == groups_max;
-        for group in self.census.groups(view, domains, keys, State::Now) {
+        for group in self.census.groups(view, domains, keys) {
             self.totals.add(&group, domains);
         }
         if is_unfinished {

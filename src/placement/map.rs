@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::census::{Census, Purpose};
 use super::{ClusterStanding, FailureDomains, GroupStanding, HOST, State, Stop, Stops, UnitKind};
 use crate::model::Str;
 use crate::snapshot::{Member, NodeIndex, View};
@@ -113,7 +114,11 @@ impl Map {
         namespace: Option<&str>,
         state: State,
     ) -> Self {
-        let standing = ClusterStanding::in_state(view, domains, namespace, state);
+        let census = match state {
+            State::Now => Census::of_report(view, namespace),
+            State::Placement => Census::of(Purpose::Placement),
+        };
+        let standing = ClusterStanding::counted(view, domains, namespace, census);
         let nodes = view.nodes();
         let levels: Vec<_> = domains.levels.iter().filter(|level| &*level.key != HOST).collect();
         let mut places = BTreeMap::new();

@@ -28,6 +28,9 @@ pub struct MapHealth {
     /// The databases in manifests whose pods are not known.
     #[serde(skip)]
     pub(crate) left_out: Vec<String>,
+    /// How many charts and applications were not rendered.
+    #[serde(skip)]
+    pub(crate) unread_charts: usize,
     /// The hosts are made up for manifests.
     #[serde(skip)]
     pub(crate) has_example_nodes: bool,
@@ -95,6 +98,7 @@ impl MapHealth {
             databases,
             is_of_selection,
             left_out,
+            unread_charts: view.snapshot().gaps.charts.len(),
             has_example_nodes,
             has_default_namespace,
         }

@@ -28,7 +28,7 @@ mod unknown_levels;
 pub(crate) use answer::{Answer, Cause};
 pub(crate) use at_stake::levels_at_stake;
 pub use availability::{Availability, State};
-pub(crate) use census::Census;
+pub(crate) use census::{Census, Purpose};
 pub use cluster::{ClusterStanding, LevelTotals, PrimarySpread, Survey, Totals};
 pub use completion::{Completion, MEMBERS_MAX, Room};
 pub(crate) use domains::platforms;

@@ -45,11 +45,11 @@ impl<'a> Promoters<'a> {
     }
 
     /// Gives a group its operator, and notes if the group cannot fail over now.
-    pub(super) fn add_to(&self, group: &mut GroupStanding<'_>) {
+    pub(super) fn with_operator<'g>(&self, mut group: GroupStanding<'g>) -> GroupStanding<'g> {
         group.operator = group.needs_operator().then(|| self.of(&group.definition)).flatten();
-        if group.operator.as_ref().is_some_and(|it| it.nodes.is_empty()) {
-            group.gaps.push(Gap::NoOperator);
-        }
+        let is_down = group.operator.as_ref().is_some_and(|it| it.nodes.is_empty());
+        group.gaps.extend(is_down.then_some(Gap::NoOperator));
+        group
     }
 
     fn find(&self, names: &[Str]) -> Option<Promoter> {

@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use self::relations::Dependencies;
 use super::availability::{Availability, State};
-use super::census::Census;
+use super::census::{Census, Purpose};
 use super::domains::{FailureDomains, LevelDomains};
 use super::gaps::Gap;
 use super::promoters::Promoter;
@@ -105,22 +105,21 @@ impl<'a> GroupStanding<'a> {
         key: &GroupKey,
         state: State,
     ) -> Option<Self> {
-        Self::counted(view, domains, key, state, &Census::default())
+        let purpose = if state == State::Now { Purpose::Decision } else { Purpose::Placement };
+        Self::counted(view, domains, key, &Census::of(purpose))
     }
 
     pub(crate) fn counted(
         view: &View<'a>,
         domains: &FailureDomains,
         key: &GroupKey,
-        state: State,
         census: &Census,
     ) -> Option<Self> {
-        let mut standing = Self::alone(view, domains, key, state, census)?;
-        let Dependencies { groups, gaps } =
-            Dependencies::of(view, domains, &standing, state, census);
+        let mut standing = Self::alone(view, domains, key, census)?;
+        let Dependencies { groups, gaps } = Dependencies::of(view, domains, &standing, census);
         standing.dependencies = groups;
         standing.doubt = relations::doubt(view, domains, &standing);
-        if state == State::Now {
+        if census.purpose != Purpose::Placement {
             standing.gaps.extend(gaps);
             standing.add_open_doubt(domains);
         }
@@ -143,7 +142,6 @@ impl<'a> GroupStanding<'a> {
         view: &View<'a>,
         domains: &FailureDomains,
         key: &GroupKey,
-        state: State,
         census: &Census,
     ) -> Option<Self> {
         let groups = view.snapshot().groups();
@@ -154,10 +152,10 @@ impl<'a> GroupStanding<'a> {
             return None;
         }
         let definition = group.definition().filter(|_| !group.is_empty())?.clone();
+        let state =
+            if census.purpose == Purpose::Placement { State::Placement } else { State::Now };
         let mut standing = Self::of_group(view, domains, key, group, definition, state);
-        if state == State::Now {
-            standing.note_growth(view, domains, census.growth);
-        }
+        standing.note_growth(view, domains, census.purpose);
         Some(standing)
     }
 

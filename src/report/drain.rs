@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::headline::opening;
 use super::screen::{Screen, Tone};
 use crate::analysis::drain::{DrainReport, DrainStep, DrainedNode};
+use crate::analysis::present::Present;
 use crate::model::{all_of, counted};
 use crate::steps::printable;
 use crate::waiting::in_words;
@@ -15,7 +17,7 @@ pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
     let headline = headline(report);
     let text = screen.paint(Tone::Headline, screen.wrap("", &headline).trim_end()) + "\n";
     text + &steps_text(&report.nodes, &report.pending_because, screen)
-        + &doubts_text(&report.unknown, screen)
+        + &doubts_text(&unknown(report), screen)
         + &doubts_text(&report.unknown_returns, screen)
         + &unknown_budgets_text(&report.unknown_budgets, screen)
         + &preemptions_text(report, screen)
@@ -150,17 +152,16 @@ fn headline(report: &DrainReport) -> String {
         "would evict pods, and then wait for a node that is not ready"
     } else if !report.may_block.is_empty() || report.waits_for_unsealing {
         "may not complete"
-    } else if report.unknown_budgets.is_empty() {
-        "would complete"
     } else {
-        "would complete, unless the budget of an operator blocks it"
+        &format!("would complete{}", unless(&report.unknown_budgets, &report.now))
     };
-    let mut sentences = vec![format!("kubectl drain {} {outcome}.", nodes.join(" "))];
+    let opening = opening(report.now.down.union(&report.already_down), report.now.unread_charts);
+    let mut sentences = vec![format!("{opening}kubectl drain {} {outcome}.", nodes.join(" "))];
     sentences.extend(report.may_block.iter().map(|reason| format!("{reason}.")));
     if report.waits_for_unsealing {
         sentences.push("It waits until moved members are unsealed.".to_owned());
     }
-    sentences.extend(databases(report));
+    sentences.extend(databases(report, if opening.is_empty() { "" } else { "other " }));
 
     let pending = report.pending();
     if pending > 0 {
@@ -186,21 +187,40 @@ fn headline(report: &DrainReport) -> String {
 }
 
 /// Sentences about what happens to the databases.
-fn databases(report: &DrainReport) -> Vec<String> {
+fn databases(report: &DrainReport, other: &str) -> Vec<String> {
     let down = &report.already_down;
     let outcomes = [
         (&report.stops - down, "would stop"),
         (&report.interrupted - down, "would be down until the evicted pods run on other nodes"),
-        (down.clone(), if down.len() == 1 { "is already down" } else { "are already down" }),
     ];
+    let doubts = report.may_stop.iter().filter(|(name, _)| !report.unjudged.contains(*name));
     let sentences: Vec<String> = outcomes
         .iter()
         .filter(|(names, _)| !names.is_empty())
         .map(|(names, outcome)| format!("{} {outcome}.", all_of(names, names.len())))
-        .chain(report.may_stop.iter().map(|(name, reason)| format!("{name} may stop: {reason}.")))
-        .chain(unknown_stops(&report.unknown).map(|text| text + "."))
+        .chain(doubts.map(|(name, reason)| format!("{name} may stop: {reason}.")))
+        .chain(unknown_stops(&unknown(report)).map(|text| text + "."))
         .collect();
-    if sentences.is_empty() { vec!["No database would stop.".to_owned()] } else { sentences }
+    if sentences.is_empty() { vec![format!("No {other}database would stop.")] } else { sentences }
+}
+
+/// The databases about which nothing worse is said than that a fact is missing.
+fn unknown(report: &DrainReport) -> BTreeMap<String, String> {
+    let DrainReport { now, unknown, may_stop, unjudged, stops, interrupted, .. } = report;
+    let mut all = now.unknown.clone();
+    all.retain(|name, _| unjudged.contains(name) || !may_stop.contains_key(name));
+    all.retain(|name, _| !stops.contains(name) && !interrupted.contains(name));
+    all.extend(unknown.clone());
+    all
+}
+
+/// What may still block a drain that completes with the objects that were read.
+pub(super) fn unless(unknown_budgets: &BTreeSet<String>, now: &Present) -> &'static str {
+    match (unknown_budgets.is_empty(), now.unread_charts) {
+        (false, _) => ", unless the budget of an operator blocks it",
+        (true, 0) => "",
+        (true, _) => ", unless a budget in a chart blocks it",
+    }
 }
 
 /// The sentence for databases whose survival rests on a missing fact, without its full stop.

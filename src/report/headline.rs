@@ -9,9 +9,12 @@ use std::collections::BTreeSet;
 
 use crate::analysis::audit::level_word;
 use crate::analysis::verdict::Verdict;
-use crate::model::any_of;
+use crate::model::{all_of, any_of, counted};
 use crate::placement::map::{DECLARED, Map};
 use crate::placement::{HOST, MapHealth, Rating};
+
+/// How many databases that are down a forecast names.
+const DOWN_SHOWN_MAX: usize = 4;
 
 /// For example `2 of 6 databases would stop if a single host or rack failed.`
 pub fn headline(map: &Map) -> String {
@@ -34,15 +37,13 @@ pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
         1 => format!("The only database{within}"),
         _ => format!("{count} of {all} {database}s{within}"),
     };
-    if all == 0 {
-        return format!("Found no databases{within}.");
-    }
-    if all > 1 && down == all {
-        return format!("All {all} {database}s{within} have no quorum now.");
-    }
 
     let mut sentences = Vec::new();
-    if down > 0 {
+    if all == 0 {
+        sentences.push(format!("Found no databases{within}."));
+    } else if all > 1 && down == all {
+        sentences.push(format!("All {all} {database}s{within} have no quorum now."));
+    } else if down > 0 {
         let have = if down == 1 { "has" } else { "have" };
         sentences.push(format!("{} {have} no quorum now.", some(down)));
     }
@@ -50,17 +51,36 @@ pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
     if unknown > 0 {
         sentences.push(format!("{} may be at risk: not everything is known.", some(unknown)));
     }
+    let unread = unread(health.unread_charts).filter(|_| !health.is_of_selection);
+    let is_whole = down == 0 && unread.is_none();
+    sentences.extend(unread);
     if down < all && at_risk + fragile + unknown == 0 {
         let no = match guessed {
             0 => "No",
             1 => "If the guessed rule is right, no",
             _ => "If the guessed rules are right, no",
         };
-        let no = if down == 0 { no.to_owned() } else { format!("{no} other") };
+        let no = if is_whole { no.to_owned() } else { format!("{no} other") };
         let failure = failure(levels(map));
         sentences.push(format!("{no} {database}{within} would stop if a single {failure} failed."));
     }
     sentences.join(" ")
+}
+
+/// The sentences with which a forecast starts: what is down now, and what was not read. They are
+/// empty or end with a space.
+pub(super) fn opening<'a>(down: impl IntoIterator<Item = &'a String>, charts: usize) -> String {
+    let down = Vec::from_iter(down);
+    let have = if down.len() == 1 { "has" } else { "have" };
+    let down = (!down.is_empty())
+        .then(|| format!("{} {have} no quorum now.", all_of(down, DOWN_SHOWN_MAX)));
+    down.into_iter().chain(unread(charts)).map(|sentence| sentence + " ").collect()
+}
+
+fn unread(charts: usize) -> Option<String> {
+    let were = if charts == 1 { "was" } else { "were" };
+    (charts > 0)
+        .then(|| format!("{} {were} not read, and may have databases.", counted(charts, "chart")))
 }
 
 /// The sentence about the working databases that a single failure would stop. None if there are

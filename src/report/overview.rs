@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::caveats::{caveats, gaps_text};
 use super::grid::{grid, worst_first};
-use super::headline::{headline_now, within, word};
+use super::headline::{headline_now, opening, within, word};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::steps::StepsText;
@@ -303,7 +303,8 @@ pub(crate) fn loss_text(
     let databases: BTreeSet<Vec<&str>> =
         if_lost.groups.iter().map(|one| one.group.splitn(3, '/').take(2).collect()).collect();
     let within = within(namespace);
-    let other = if if_lost.down.is_empty() { "" } else { "other " };
+    let opening = opening(&if_lost.down, if_lost.unread_charts);
+    let other = if opening.is_empty() { "" } else { "other " };
     let result = match databases.len() {
         0 if if_lost.unknown.is_empty() => {
             let doubt = if if_lost.can_ask { ", unless roles have changed" } else { "" };
@@ -312,13 +313,8 @@ pub(crate) fn loss_text(
         0 => format!("it is not known whether a database{within} would stop"),
         several => format!("{}{within} would stop", counted(several, &format!("{other}database"))),
     };
-    let down = match if_lost.down.as_slice() {
-        [] => String::new(),
-        [only] => format!("{only} has no quorum now. "),
-        several => format!("{} have no quorum now. ", all_of(several, NAMES_SHOWN_MAX)),
-    };
 
-    let answer = format!("{down}If {}{hosts} failed, {result}.", lost.join(" and "));
+    let answer = format!("{opening}If {}{hosts} failed, {result}.", lost.join(" and "));
     let mut text = screen.wrap("", &answer);
     for group in &if_lost.groups {
         let LostGroup { group: name, left, needed, unit, outage, dependency, .. } = group;

@@ -11,7 +11,7 @@ use crate::groups;
 use crate::model::Str;
 use crate::placement::risk::Risk;
 use crate::placement::{
-    ClusterStanding, FailureDomains, GroupStanding, PrimarySpread, State, Stops, Topology,
+    Census, ClusterStanding, FailureDomains, GroupStanding, PrimarySpread, Purpose, Stops, Topology,
 };
 use crate::snapshot::Snapshot;
 
@@ -56,7 +56,8 @@ impl Databases {
     pub fn of(picture: &Snapshot, topology: &Topology, seed: u64) -> Self {
         let view = picture.view();
         let domains = FailureDomains::of(&view, topology);
-        let standing = ClusterStanding::in_state(&view, &domains, None, State::Placement);
+        let standing =
+            ClusterStanding::counted(&view, &domains, None, Census::of(Purpose::Placement));
         let lost: Vec<GroupLoss> =
             standing.groups.iter().flat_map(|group| GroupLoss::of_group(group, &domains)).collect();
         Self {

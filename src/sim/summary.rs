@@ -8,7 +8,7 @@ use crate::analysis::verdict::{Verdict, unknown_databases};
 use crate::model::{CPU, MEMORY, Resources, Str};
 use crate::placement::map::Map;
 use crate::placement::{
-    Census, ClusterStanding, FailureDomains, MapHealth, Rating, State, Topology, ZONE,
+    Census, ClusterStanding, FailureDomains, MapHealth, Purpose, Rating, State, Topology, ZONE,
 };
 use crate::snapshot::Snapshot;
 
@@ -59,8 +59,8 @@ impl Summary {
         let view = cluster.view();
         let domains = FailureDomains::of(&view, topology);
         let map = Map::in_state(&view, &domains, None, State::Placement);
-        let census = Census::of_simulation();
-        let groups = ClusterStanding::counted(&view, &domains, None, State::Now, census).groups;
+        let census = Census::of(Purpose::Simulation);
+        let groups = ClusterStanding::counted(&view, &domains, None, census).groups;
         let health_now = MapHealth::of(&view, &groups);
         let health = health_now.clone().only_unknown();
         let verdict = Verdict::of(&map, &health);

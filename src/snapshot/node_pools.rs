@@ -85,6 +85,12 @@ impl NodePools {
         self.pools.values().any(|pool| pool.is_of_karpenter)
     }
 
+    /// The NodePool of Karpenter with this name.
+    pub(crate) fn of_karpenter(&self, name: &Str) -> Option<&NodePool> {
+        let mut pools = self.pools.iter();
+        pools.find(|((own, _), pool)| own == name && pool.is_of_karpenter).map(|(_, pool)| pool)
+    }
+
     /// Whether Cluster Autoscaler is waiting for a new node in any pool.
     pub(crate) fn is_growing(&self) -> bool {
         self.scalings().any(|scaling| scaling.is_growing)

@@ -1,9 +1,9 @@
 //! A pod in the form in which decisions read it.
 
 use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 
 use super::container_sizes::ContainerSize;
-use super::groups::CREATED_TOGETHER;
 use super::mobility::Mobility;
 use super::orphans::Orphan;
 use super::pod_volumes::{Exclusive, PodVolume};
@@ -113,6 +113,9 @@ pub struct HostPort {
 pub const DISRUPTION_TARGET: &str = "DisruptionTarget";
 /// The reason in a pod's `DisruptionTarget` condition if a scheduler preempts the pod.
 pub const PREEMPTION_BY_SCHEDULER: &str = "PreemptionByScheduler";
+
+/// A kubelet sets the start time and the first conditions together. The rest is a margin.
+const FIRST_REPORT_WITHIN: Duration = Duration::from_secs(5);
 
 /// The empty spec that all bound pods share.
 static NO_SPEC: LazyLock<Arc<api::PodSpec>> = LazyLock::new(Arc::default);
@@ -256,7 +259,7 @@ impl Template {
             is_unready_from_start: pod
                 .unready_since()
                 .zip(pod.status.start_time)
-                .is_some_and(|(since, start)| since <= later(start, CREATED_TOGETHER)),
+                .is_some_and(|(since, start)| since <= later(start, FIRST_REPORT_WITHIN)),
             wait: WaitRecord::of(pod).map(Arc::new),
             runs_once: matches!(&*pod.spec.restart_policy, "Never" | "OnFailure"),
             requests: requests::requests(pod),

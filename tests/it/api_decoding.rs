@@ -118,7 +118,19 @@ fn compare_any(objects: &Objects, value: &Value, report: &mut Report) -> bool {
         value["apiVersion"].as_str().unwrap().rsplit_once('/').map_or("", |(group, _)| group);
     match (group, value["kind"].as_str().unwrap()) {
         ("", "Node") => compare::<_, core::Node>(&objects.nodes, value, report),
-        ("", "Pod") => compare::<_, core::Pod>(&objects.pods, value, report),
+        ("", "Pod") => {
+            // Of the times of conditions, one is kept, as a condition of its own.
+            let mut ours = objects.pods.clone();
+            for pod in &mut ours {
+                pod.status.conditions.retain(|it| it.type_ != "quorate.dev/UnreadySince");
+            }
+            let mut value = value.clone();
+            let conditions = value.pointer_mut("/status/conditions").and_then(Value::as_array_mut);
+            for condition in conditions.into_iter().flatten().filter_map(Value::as_object_mut) {
+                condition.remove("lastTransitionTime");
+            }
+            compare::<_, core::Pod>(&ours, &value, report);
+        }
         ("", "Namespace") => compare::<_, core::Namespace>(&objects.namespaces, value, report),
         ("", "Service") => compare::<_, core::Service>(&objects.services, value, report),
         ("", "ReplicationController") => {

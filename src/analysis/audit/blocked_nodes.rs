@@ -305,8 +305,7 @@ pub(super) fn findings(
         let budgets = (!is_shared).then_some(&*blocked.drain.blocked_by);
         by_budget.entry(budgets).or_default().push(blocked);
     }
-    let by_pod = Dependents::of(groups).groups;
-    let groups_of = |uid: &Str| by_pod.get(uid).into_iter().flatten().copied();
+    let by_pod = Dependents::of(groups);
 
     for several in by_budget.into_values() {
         let [first, others @ ..] = several.as_slice() else { continue };
@@ -321,7 +320,7 @@ pub(super) fn findings(
         let because =
             if others.is_empty() { because.clone() } else { first.obstacle.reason(budgets, None) };
         let mut text = format!("{subject} cannot be drained: {because}");
-        let group = first.pods.iter().find_map(|pod| groups_of(&pod.uid).next());
+        let group = first.pods.iter().find_map(|pod| by_pod.own(&pod.uid).next());
         let is_named = group.is_some() || matches!(first.obstacle, DrainObstacle::LastCopy(_));
         if let Some(pod) = first.pods.first().filter(|_| !is_named) {
             text += &format!(" (namespace {})", pod.key.namespace);
@@ -335,7 +334,7 @@ pub(super) fn findings(
         let is_safe = several.iter().all(|blocked| {
             let uids: BTreeSet<Str> = blocked.pods.iter().map(|pod| pod.uid.clone()).collect();
             uids.iter()
-                .flat_map(groups_of)
+                .flat_map(|uid| by_pod.own(uid))
                 .all(|group| group.serves_without(State::Now, &uids).is_yes())
         });
         let most = several.iter().map(|blocked| blocked.pods.len()).max().unwrap_or(0);

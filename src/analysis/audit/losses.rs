@@ -132,13 +132,14 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
         unknown: left_out.map(|name| (name, LEFT_OUT.to_owned())).collect(),
         assumed: BTreeMap::new(),
         can_ask: false,
+        unread_charts: question.view.snapshot().gaps.charts.len(),
     };
 
     let levels = lost.iter().map(|loss| match loss {
         Loss::Labelled { key, .. } => key.as_str(),
         Loss::Declared(_) => DECLARED,
     });
-    let cause = Cause::Failure { hosts, levels: &Vec::from_iter(levels) };
+    let cause = Cause { hosts: Some(hosts), levels: &Vec::from_iter(levels) };
     for group in groups {
         let name = group.key.to_string();
         let uids: BTreeSet<Str> = group

@@ -323,6 +323,8 @@ pub struct IfLost {
     /// Whether `--ask` could replace one of the guesses in `assumed` with the database's own
     /// answer.
     pub can_ask: bool,
+    /// How many charts and applications only Helm, Flux or Argo CD can render.
+    pub unread_charts: usize,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

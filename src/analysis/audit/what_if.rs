@@ -5,6 +5,7 @@ use super::losses::LossError;
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::derived::unknown_budgets;
 use crate::analysis::drain::{Dependents, DrainReport, Drains, longhorn, runs_guard};
+use crate::analysis::present::Present;
 use crate::analysis::replay::Replay;
 use crate::analysis::verdict::{LEFT_OUT, unknown_databases};
 use crate::framework::Framework;
@@ -45,7 +46,9 @@ pub(crate) fn drain_with(
     report.unknown_budgets = unknown_budgets(view.snapshot(), &standing.groups, &nodes);
     report.may_add_node =
         report.pending() > 0 && nodes.iter().any(|node| view.nodes().info(*node).is_of_karpenter());
-    report.may_stop.extend(view.snapshot().gaps.left_out().map(|name| (name, LEFT_OUT.to_owned())));
+    report.now = Present::of(view, &standing.groups);
+    report.unjudged = view.snapshot().gaps.left_out().collect();
+    report.may_stop.extend(report.unjudged.iter().map(|name| (name.clone(), LEFT_OUT.to_owned())));
     if question.budgets.is_none() {
         report.may_block.push("The PodDisruptionBudgets could not be listed".to_owned());
     }

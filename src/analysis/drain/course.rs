@@ -276,7 +276,7 @@ impl<'c, 'a> Course<'c, 'a> {
     /// them is ready again.
     fn note_switchover(&mut self, primary: &PodInfo) {
         self.replaced.insert(primary.uid.clone());
-        let groups = self.drains.dependents.groups.get(&primary.uid).into_iter().flatten();
+        let groups = self.drains.dependents.own(&primary.uid);
         let mut members = groups.flat_map(|group| group.pods.members.keys());
         if let Some(ready) = members.find(|uid| self.restarted.contains(*uid)) {
             self.absences.unprotected.remove(ready);

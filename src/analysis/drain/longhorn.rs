@@ -4,7 +4,7 @@
 //! deletes the budget when the node is cordoned and its volumes are detached. With the default
 //! `node-drain-policy`, it keeps the budget while the node has the last copy of a volume.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::analysis::words;
 use crate::api::PodDisruptionBudget;
@@ -27,8 +27,9 @@ pub(crate) const REMEDY: &str = "give these volumes a copy on another node (not 
 pub(crate) struct LonghornCopies<'a> {
     /// For each node, the volumes whose only copy is on that node.
     last: BTreeMap<NodeIndex, Vec<&'a VolumeInfo>>,
-    /// The Longhorn volumes for which it is not known which nodes have their copies.
-    unlocated: Vec<&'a VolumeInfo>,
+    /// The Longhorn volumes for which it is not known which nodes have their copies, each with
+    /// the number of copies.
+    unlocated: Vec<(&'a VolumeInfo, usize)>,
 }
 
 impl<'a> LonghornCopies<'a> {
@@ -37,11 +38,19 @@ impl<'a> LonghornCopies<'a> {
         let mut volumes: Vec<_> = all.filter(|volume| volume.longhorn_copies.is_some()).collect();
         volumes.sort_by(|left, right| left.name.cmp(&right.name));
 
+        // Each copy needs a node of its own, however many the volume asks for.
+        let pods = view.snapshot().pods().take_while(|_| !volumes.is_empty());
+        let managers = pods.filter(|(pod, _)| is_instance_manager(pod));
+        let nodes: BTreeSet<NodeIndex> = managers.map(|(_, node)| node).collect();
+        let most = if nodes.is_empty() { usize::MAX } else { nodes.len() };
+
         let mut copies = Self::default();
         for volume in volumes {
-            match only_node(view, volume).filter(|_| volume.longhorn_copies == Some(1)) {
+            let count = most.min(volume.longhorn_copies.unwrap_or(0) as usize);
+            let sole = || nodes.first().copied().filter(|_| most == 1);
+            match only_node(view, volume).or_else(sole).filter(|_| count == 1) {
                 Some(node) => copies.last.entry(node).or_default().push(volume),
-                None => copies.unlocated.push(volume),
+                None => copies.unlocated.push((volume, count)),
             }
         }
         copies
@@ -60,10 +69,7 @@ impl<'a> LonghornCopies<'a> {
     /// that have at most that many copies, in unknown places, so that all copies could be on the
     /// drained nodes. Returns None if there is no such volume.
     pub(crate) fn warning(&self, nodes: usize) -> Option<String> {
-        let volumes =
-            self.unlocated.iter().copied().filter(|volume| {
-                volume.longhorn_copies.is_some_and(|copies| copies as usize <= nodes)
-            });
+        let volumes = self.unlocated.iter().filter(|(_, copies)| *copies <= nodes).map(|it| it.0);
         Some(format!(
             "Longhorn blocks the drain of a node with the last copy of a volume, and it is not \
              known which nodes have the copies of {}",

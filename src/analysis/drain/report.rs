@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
+use crate::analysis::present::Present;
 use crate::model::Str;
 
 /// The result of a simulated drain. `nodes` is in the order in which the nodes are drained.
@@ -11,6 +12,10 @@ use crate::model::Str;
 #[serde(rename_all = "camelCase")]
 pub struct DrainReport {
     pub nodes: Vec<DrainedNode>,
+    pub(crate) now: Present,
+    /// The entries of `may_stop` that are there only because they are not judged.
+    #[serde(skip)]
+    pub(crate) unjudged: BTreeSet<String>,
     /// The databases that would stop at some time, in any of the orders.
     pub stops: BTreeSet<String>,
     /// The databases that cannot lose any member, and so are down until the evicted member runs

@@ -10,16 +10,9 @@ use crate::model::Str;
 use crate::placement::{Answer, Cause, GroupStanding, Health, State};
 use crate::snapshot::{PodInfo, View};
 
-/// The groups of each member, by its uid.
-pub(crate) type GroupsByPod<'a> = FxHashMap<&'a Str, Vec<&'a GroupStanding<'a>>>;
-
-/// For each pod, the groups that are affected if it is evicted.
+/// By the uid of a pod, the groups that its eviction affects: its own, and those that need these.
 #[derive(Default)]
-pub(crate) struct Dependents<'a> {
-    pub(crate) groups: GroupsByPod<'a>,
-    /// By the uid of a member, the groups of other databases that depend on the member's database.
-    clients: GroupsByPod<'a>,
-}
+pub(crate) struct Dependents<'a>(FxHashMap<&'a Str, Vec<&'a GroupStanding<'a>>>);
 
 /// The members that a drain has taken, by uid.
 #[derive(Default)]
@@ -36,14 +29,22 @@ impl<'a> Dependents<'a> {
     pub(crate) fn of(groups: &'a [GroupStanding<'a>]) -> Self {
         let mut found = Self::default();
         for group in groups {
-            for uid in group.pods.members.keys() {
-                found.groups.entry(uid).or_default().push(group);
-            }
-            for uid in group.dependencies.iter().flat_map(|needed| needed.pods.members.keys()) {
-                found.clients.entry(uid).or_default().push(group);
+            let needed = std::iter::once(group).chain(&group.dependencies);
+            for uid in needed.flat_map(|it| it.pods.members.keys()) {
+                found.0.entry(uid).or_default().push(group);
             }
         }
         found
+    }
+
+    /// The groups of which the pod is a member.
+    pub(crate) fn own(&self, uid: &Str) -> impl Iterator<Item = &'a GroupStanding<'a>> {
+        self.0
+            .get(uid)
+            .into_iter()
+            .flatten()
+            .copied()
+            .filter(|it| it.pods.members.contains_key(uid))
     }
 
     /// Records in `report` which databases stop, or may stop, now that `member` has left. These
@@ -61,13 +62,12 @@ impl<'a> Dependents<'a> {
         let node = view.snapshot().node_of(&member.uid);
         let was_down = node.is_some_and(|node| Health::of(view, member, node).is_down());
         let gone = if was_down { &BTreeSet::new() } else { &absences.gone };
-        let groups = [&self.groups, &self.clients].map(|groups| groups.get(&member.uid));
-        for group in groups.into_iter().flatten().flatten() {
+        for group in self.0.get(&member.uid).into_iter().flatten() {
             let name = group.key.to_string();
             let stops =
                 if group.is_tolerant() { &mut report.stops } else { &mut report.interrupted };
             let is_hasty = || group.serves_without(State::Now, &absences.unprotected).is_no();
-            match group.answer(gone, Cause::Eviction) {
+            match group.answer(gone, Cause::default()) {
                 Answer::Down => {
                     stops.extend((!was_down).then(|| name.clone()));
                     report.already_down.insert(name);

@@ -85,8 +85,7 @@ impl GonePeers {
                 healed.relocate(&Arc::new(ready), member.node);
             }
             let healed = view.with(healed);
-            let group =
-                GroupStanding::counted(&healed, &domains, &membership.key, State::Now, &census)?;
+            let group = GroupStanding::counted(&healed, &domains, &membership.key, &census)?;
             (group.is_down() && group.serves().is_no()).then(|| Self::in_group(&group))?
         })
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::{Cluster, lacks_nodes};
 use crate::analysis::warnings::of_policies;
-use crate::api::Objects;
+use crate::api::{Objects, OwnerReference};
 use crate::model::{Str, all_of};
 use crate::offline::infrastructure::read_topology;
 use crate::snapshot::{NodeInfo, Snapshot};
@@ -37,7 +37,11 @@ pub(super) fn of_dump(objects: &Objects, path: &Path) -> Vec<String> {
         .then(|| format!("{source} has only pods of namespace default: did kubectl lack -A?"));
     let storage = missing_storage(objects)
         .map(|missing| format!("{source} has no {missing}, so the result ignores volumes"));
-    partial.into_iter().chain(storage).collect()
+    let mut owners = objects.pods.iter().filter_map(|pod| pod.metadata.controller());
+    let is_of_set = |owner: &OwnerReference| owner.kind == "StatefulSet" && !owner.is_custom();
+    let sets = (objects.stateful_sets.is_empty() && owners.any(is_of_set))
+        .then(|| format!("{source} has no StatefulSets, so the result can miss absent members"));
+    partial.into_iter().chain(storage).chain(sets).collect()
 }
 
 /// A mistake in the file with the failure domains is left to the command, which ends with it.

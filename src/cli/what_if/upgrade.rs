@@ -4,12 +4,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use super::{DrainArgs, DrainGate, Versioned, caveat_of};
-use crate::analysis::audit::upgrade::Upgrade;
-use crate::cli::FOUND;
+use crate::analysis::audit::upgrade::{LOST_DATA, Upgrade};
 use crate::cli::audit::{ask_selected, read_accepted};
-use crate::cli::cluster::require_nodes;
+use crate::cli::cluster::{require_nodes, warn};
 use crate::cli::selection::Selection;
 use crate::cli::terminal::screen;
+use crate::cli::{FOUND, Format};
 use crate::report::upgrade_text;
 
 const SCHEMA: &str = "quorate.dev/upgrade/v1";
@@ -21,7 +21,8 @@ pub(super) struct UpgradeArgs {
     /// A like node arrives before each drain, and the old one never returns.
     #[arg(long)]
     replace: bool,
-    /// A YAML file with the databases whose obstacles are accepted, as in the audit.
+    /// A YAML file with the databases whose obstacles are accepted, as in the audit. To accept
+    /// a loss of data, write lost-data:NAMESPACE/NAME.
     #[arg(long, value_name = "FILE")]
     accept: Option<PathBuf>,
     /// Show all obstacles, and the steps of one order.
@@ -48,10 +49,26 @@ pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
             let quorate = &scope.profile(config.as_ref(), question.view)?;
             Ok(Upgrade { question, objects, quorate, replace: args.replace }.forecast(&nodes)?)
         })?;
-    let text = || upgrade_text(&report, args.verbose, &screen()) + caveat;
-    Versioned { schema: SCHEMA, report: &report }.print(*output, text)?;
-    let fails = report.obstacles.iter().filter(|it| it.accepted.is_none()).any(|obstacle| {
-        fail_on.iter().any(|gate| matches!(gate, DrainGate::Blocked) == obstacle.kind.is_of_drain())
+    let fails = fail_on.iter().any(|gate| {
+        let mut open = report.obstacles.iter().filter(|it| it.accepted.is_none());
+        match gate {
+            DrainGate::Stop => open.any(|it| !it.kind.is_of_drain()),
+            DrainGate::Blocked => open.any(|it| it.kind.is_of_drain()),
+            DrainGate::LostData => report.open_losses().next().is_some(),
+        }
     });
+    let hint = report.open_losses().next().map(|loss| match fail_on.contains(&DrainGate::LostData) {
+        true => format!(
+            "To accept a loss of data, put a line such as \"{LOST_DATA}{}: REASON\" into the file \
+             of --accept.",
+            loss.object
+        ),
+        false => "To fail if data would be lost, add --fail-on lost-data.".to_owned(),
+    });
+    let text = || upgrade_text(&report, hint.as_deref(), args.verbose, &screen()) + caveat;
+    Versioned { schema: SCHEMA, report: &report }.print(*output, text)?;
+    if let Some(hint) = hint.filter(|_| !fails && !matches!(output, Format::Text)) {
+        warn(format_args!("{hint}"));
+    }
     Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
 }

@@ -11,8 +11,7 @@ use std::sync::Arc;
 use super::GroupStanding;
 use crate::groups::Definition;
 use crate::model::Str;
-use crate::placement::census::Growth;
-use crate::placement::{FailureDomains, Gap, State};
+use crate::placement::{FailureDomains, Gap, Purpose, State};
 use crate::snapshot::View;
 
 impl<'a> GroupStanding<'a> {
@@ -21,14 +20,16 @@ impl<'a> GroupStanding<'a> {
         &mut self,
         view: &View<'a>,
         domains: &FailureDomains,
-        growth: Growth,
+        purpose: Purpose,
     ) {
-        if self.availability.lost == 0 || growth == Growth::None {
+        if self.availability.lost == 0
+            || matches!(purpose, Purpose::Placement | Purpose::Simulation)
+        {
             return;
         }
         // Two rebuilt members of three look like two first pods. So these count as new only if the
         // old members alone can spare one.
-        let first = (growth == Growth::NeverReady).then(|| self.before_growth(view, domains, true));
+        let first = (purpose == Purpose::Report).then(|| self.before_growth(view, domains, true));
         let old = first.flatten().filter(Self::is_tolerant);
         if let Some(old) = old.or_else(|| self.before_growth(view, domains, false)) {
             self.gaps.push(Gap::NewMembers(self.size - old.size));

@@ -7,7 +7,7 @@ use super::GroupStanding;
 use crate::groups::{Backend, Engine, GroupKey};
 use crate::model::Str;
 use crate::placement::gaps::{lacks_example_node, no_pod};
-use crate::placement::{Census, FailureDomains, Gap, State, ZONE};
+use crate::placement::{Census, FailureDomains, Gap, ZONE};
 use crate::snapshot::{Domain, Group, Member, NodeIndex, View};
 
 /// A database needs at most this many other groups, also indirectly.
@@ -28,7 +28,6 @@ impl<'a> Dependencies<'a> {
         view: &View<'a>,
         domains: &FailureDomains,
         client: &GroupStanding<'a>,
-        state: State,
         census: &Census,
     ) -> Self {
         let groups = view.snapshot().groups();
@@ -53,7 +52,7 @@ impl<'a> Dependencies<'a> {
                     let is_new = *key != client.key && found.groups.iter().all(|g| g.key != *key);
                     if is_new
                         && found.groups.len() < DEPENDENCIES_MAX
-                        && let Some(group) = GroupStanding::alone(view, domains, key, state, census)
+                        && let Some(group) = GroupStanding::alone(view, domains, key, census)
                     {
                         open.push((group.key.clone(), group.definition.clone()));
                         let is_passed_on =

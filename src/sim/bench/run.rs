@@ -11,7 +11,9 @@ use crate::api::Object;
 use crate::framework::Registry;
 use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
-use crate::placement::{Census, ClusterStanding, Gap, GroupStanding, Rating, State, Stops};
+use crate::placement::{
+    Census, ClusterStanding, Gap, GroupStanding, Purpose, Rating, State, Stops,
+};
 use crate::sim::capacity::Trial;
 use crate::sim::error::SimulationError;
 use crate::sim::spread::require_level;
@@ -212,11 +214,11 @@ impl<'a> Player<'a> {
     fn judge(&mut self, orders: &[Order]) {
         let view = self.trial.picture();
         let domains = self.trial.domains();
-        let census = Census::of_simulation();
+        let census = Census::of(Purpose::Simulation);
         for (placed, order) in self.orders.iter_mut().zip(orders) {
             let pool = &self.pools[self.bench.plans.all[order.plan].pool];
             for key in &placed.groups {
-                let group = GroupStanding::counted(&view, &domains, key, State::Now, &census);
+                let group = GroupStanding::counted(&view, &domains, key, &census);
                 let Some(mut group) = group else { continue };
                 // The nodes were full before the last copy of a needed database came.
                 group.gaps.retain(|gap| order.round == 0 || !matches!(gap, Gap::Dependency(_)));
@@ -236,7 +238,8 @@ impl<'a> Player<'a> {
     fn spread(&self) -> [(&'static str, u64); 3] {
         let view = self.trial.picture();
         let domains = self.trial.domains();
-        let totals = ClusterStanding::in_state(&view, &domains, None, State::Placement).totals;
+        let totals =
+            ClusterStanding::counted(&view, &domains, None, Census::of(Purpose::Placement)).totals;
         let mut databases: BTreeMap<&Str, u64> = BTreeMap::new();
         for order in &self.orders {
             for node in order.nodes.iter().filter(|node| !node.is_empty()).collect::<BTreeSet<_>>()

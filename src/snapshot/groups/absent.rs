@@ -128,7 +128,8 @@ impl<'a> Search<'a> {
         for Membership { key, definition, .. } in memberships.into_iter().filter(|it| it.voter) {
             let mut parts = self.snapshot.groups.of_database(&key.namespace, &key.cluster);
             let is_loss = has_data || parts.any(|(_, it)| !it.members.is_empty());
-            let (size, source) = (set.replicas - pods, SizeSource::Ordinals);
+            let size = set.replicas - pods;
+            let source = SizeSource::Ordinals;
             let asker = owner.clone();
             self.add(key.clone(), Absence { size, source, asker, is_loss, has_claims, definition });
         }
@@ -168,7 +169,8 @@ impl<'a> Search<'a> {
             let is_wanted = own.needs.is_none()
                 || parent.is_some()
                 || snapshot.groups.siblings(&group).next().is_some();
-            let (source, asker) = (SizeSource::CustomResource, reference_to(key, resource));
+            let source = SizeSource::CustomResource;
+            let asker = reference_to(key, resource);
             let is_loss = has_data && is_wanted;
             self.add(group, Absence { size, source, asker, is_loss, has_claims: true, definition });
         }

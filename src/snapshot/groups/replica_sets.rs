@@ -19,7 +19,7 @@ pub(super) struct ReplicaSet {
 }
 
 impl Groups {
-    /// Remembers or forgets a ReplicaSet. Most are old revisions without replicas, and cost nothing.
+    /// Remembers or forgets a ReplicaSet. Old revisions have no replicas, and take no memory.
     pub(in crate::snapshot) fn change_replica_set(&mut self, change: &Change<api::ReplicaSet>) {
         let new = match change {
             Change::Upsert(set) => ReplicaSet::new(set),

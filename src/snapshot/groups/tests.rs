@@ -1,5 +1,6 @@
 //! Tests of replica groups: their intended size, and where that size comes from.
 
+mod absent;
 mod recorded;
 
 use std::time::Instant;

@@ -45,7 +45,7 @@ fn stateful_set(name: &str, image: &str, replicas: &str) -> String {
 fn only_databases_count() {
     let answer =
         run("audit --example-zones --manifests", &["tests/data/ordinary-day/flux-folder.yaml"]);
-    answer.exits(0).says("No database would stop");
+    answer.exits(0).says("2 charts were not read").says("No other database would stop");
     answer.says("coredns and ingress-nginx").omits("IPPool");
 
     let wiki = stateful_set("wiki", "wiki", "1");

@@ -99,3 +99,43 @@ fn without_claims_two_lost_members_of_three_are_no_growth() {
     dump.make_pending("locks-2");
     check(&dump, Some(false));
 }
+
+/// How many groups are down.
+fn down(dump: &Dump) -> Value {
+    dump.json("audit")["summary"]["down"].clone()
+}
+
+#[test]
+fn a_first_pod_on_a_new_volume_that_was_never_ready_is_no_lost_copy() {
+    for name in ["growth-starting", "growth-immediate"] {
+        let dump = Dump::of(&format!("reports/{name}"));
+        assert_eq!(down(&dump), 0, "{name}");
+        dump.ask("audit --fail-on unknown").exits(1);
+    }
+    for name in ["two-rebuilt", "restored", "claims-deleted"] {
+        assert_ne!(down(&Dump::of(&format!("reports/{name}"))), 0, "{name}");
+    }
+}
+
+#[test]
+fn a_member_is_lost_unless_the_times_show_that_it_never_served() {
+    let growing = Dump::of("reports/growth-starting");
+    let later = json!("2026-12-20T12:30:00Z");
+    let changed = |path: &str, value: &Value| {
+        let new = ["bus-broker-6", "bus-broker-7"];
+        new.iter().fold(growing.clone(), |dump, pod| dump.set(pod, path, value.clone()))
+    };
+    let was_ready = json!([{"type": "Ready", "status": "False", "lastTransitionTime": later}]);
+    let undated = json!([{"type": "Ready", "status": "False"}]);
+    assert_eq!(down(&changed("status.conditions", &was_ready)), 1);
+    assert_eq!(down(&changed("status.conditions", &undated)), 1);
+    assert_eq!(down(&changed("metadata.creationTimestamp", &later)), 1);
+
+    // A retained volume shows that these members were rebuilt.
+    let mut rebuilt = growing.clone();
+    let volumes = growing.0.iter().filter(|it| it["kind"] == "PersistentVolume");
+    for volume in volumes.map(|it| it["metadata"]["name"].as_str().unwrap()) {
+        rebuilt.copy("PersistentVolume", volume, &format!("old-{volume}"));
+    }
+    assert_eq!(down(&rebuilt), 1);
+}

@@ -1,5 +1,6 @@
 //! `quorate audit` and `quorate assumptions`.
 
+mod absent;
 mod advice;
 mod assumptions;
 mod budgets;
@@ -22,6 +23,7 @@ mod overlays;
 mod policies;
 mod resources;
 mod roles;
+mod worse;
 
 use serde_json::Value;
 

@@ -2,6 +2,7 @@
 
 mod figures;
 mod placements;
+mod upgrades;
 mod warnings;
 
 use std::collections::BTreeSet;

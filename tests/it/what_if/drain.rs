@@ -91,7 +91,8 @@ fn a_drain_beside_a_dead_node_stops_the_database() {
     let dump = Dump::of("reports/drain-beside-dead-node");
     dump.ask("what-if drain n1 --output json").says(r#""stops": [ "coord/locks"#);
     dump.ask("what-if drain n3").says("wait for a node that is not ready. No database would stop.");
-    dump.ready("locks-zookeeper-1", "False").ask("what-if drain n1").says("is already down");
+    let down = dump.ready("locks-zookeeper-1", "False").json("what-if drain n1");
+    assert_eq!(down["alreadyDown"], json!(["coord/locks/ensemble"]));
 }
 
 #[test]

@@ -9,3 +9,4 @@ mod judge;
 mod lose;
 mod returns;
 mod upgrade;
+mod whole_input;

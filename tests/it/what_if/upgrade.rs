@@ -30,7 +30,7 @@ fn a_budget_that_never_lets_a_pod_go_is_named_once() {
     check("already-unready", "", &["blocks shop/web"]);
     check("no-room-in-place", "", &["blocks shop/api"]);
     check("two-budgets", "", &["blocks apps/search and apps/all-of-apps"]);
-    check("longhorn-last-copy", "", &["blocks longhorn-system/instance-manager-40243476"]);
+    check("longhorn-last-copy", "", &["blocks Longhorn"]);
     let hosts =
         ["blocks rook-ceph/rook-ceph-osd-host-n2", "blocks rook-ceph/rook-ceph-osd-host-n3"];
     check("rook-osd-down", "", &hosts);
@@ -151,8 +151,9 @@ fn a_local_volume_without_a_pod_is_lost_too_and_can_be_accepted() {
         .with("StatefulSet", |set| set["spec"]["replicas"] = json!(0));
     dump.0.retain(|object| object["kind"] != "Pod");
     check(&dump, "n3 --replace", "finishes", &["losesData db/data-locks-2"]);
-    let accept = saved("db/data-locks-2: old");
-    dump.ask(&format!("what-if upgrade n3 --replace --fail-on stop --accept {accept}"))
+    let gate = "what-if upgrade n3 --replace --fail-on stop --accept";
+    dump.ask(&format!("{gate} {}", saved("db/data-locks-2: old"))).exits(0);
+    dump.ask(&format!("{gate} {}", saved("lost-data:db/data-locks-2: old")))
         .exits(0)
         .says("All obstacles are accepted");
 
@@ -190,4 +191,53 @@ fn a_replica_that_starts_is_no_reason_to_give_up_the_budget() {
         }
     });
     dump.ask("what-if upgrade").says("First wait until all members").omits("enablePDB");
+}
+
+#[test]
+fn a_database_stops_with_the_one_that_it_needs() {
+    let dump = case("single-etcd-of-patroni");
+    let report = check(&dump, "s1", "finishes", &["stops db/pg/instances"]);
+    assert!(report["obstacles"][0]["because"].as_str().unwrap().contains("db/store"));
+    let alone = check(&dump.without(&["store", "store-0"]), "d1", "finishes", &[]);
+    assert!(alone["unknown"]["db/pg/instances"].is_string());
+    check(&case("operator-down"), "d1", "finishes", &["mayStop db/pg/instances"]);
+}
+
+#[test]
+fn karpenter_never_starts_on_a_pod_that_may_not_be_evicted() {
+    let dump = case("karpenter-and-a-primary");
+    check(&dump, "a1 --replace", "mayHang", &["mayBlock db/orders-primary"]);
+    check(&dump, "b1 --replace", "finishes", &[]);
+    let marked = json!({"karpenter.sh/do-not-disrupt": "true"});
+    let dump = dump.with("Pod", |pod| {
+        if pod["metadata"]["namespace"] == "db" {
+            pod["metadata"]["annotations"] = marked.clone();
+        }
+    });
+    check(&dump, "b1 --replace", "mayHang", &["mayBlock db/orders/instances"]);
+
+    let forced = dump.with("NodePool", |pool| {
+        pool["spec"]["template"]["spec"]["terminationGracePeriod"] = json!("24h");
+    });
+    check(&forced, "a1 --replace", "finishes", &[]);
+}
+
+#[test]
+fn longhorn_is_one_obstacle_and_has_no_more_copies_than_nodes() {
+    check(&case("longhorn-on-one-node"), "", "hangs", &["blocks Longhorn"]);
+    let dump = case("longhorn-strict-local");
+    let gate = |file: &str| {
+        dump.ask(&format!("what-if upgrade n2 n3 --fail-on blocked --accept {}", saved(file))).code
+    };
+    let budgets = dump.0.iter().filter(|it| it["kind"] == "PodDisruptionBudget");
+    let names = budgets.map(|it| it["metadata"]["name"].as_str().unwrap());
+    let old: Vec<String> = names.map(|name| format!("longhorn-system/{name}: known\n")).collect();
+    let old: Vec<&str> =
+        old.iter().map(String::as_str).filter(|it| it.contains("manager")).collect();
+    assert_eq!([gate("Longhorn: known"), gate(&old.concat()), gate(old[1])], [0, 0, 1]);
+}
+
+#[test]
+fn monitoring_and_guessed_groups_without_claims_need_no_budget() {
+    check(&case("healthy-without-budgets"), "", "finishes", &[]);
 }

@@ -4,25 +4,28 @@ use super::super::empty_dirs;
 use super::super::evictions::{Weakness, weakness};
 use super::super::remedies::Remedies;
 use super::moving::belongs_to_node;
-use super::{Kind, Obstacle, Upgrade, UpgradeReport};
+use super::{Kind, LONGHORN, Obstacle, Upgrade, UpgradeReport, karpenter};
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::longhorn::{self, LonghornCopies};
 use crate::analysis::explain::renamed;
+use crate::analysis::present::Present;
 use crate::analysis::verdict::LEFT_OUT;
 use crate::analysis::words;
 use crate::groups::Engine;
 use crate::placement::{GroupStanding, State};
 use crate::safety::is_guarded;
-use crate::snapshot::NodeSet;
+use crate::snapshot::{NodeIndex, NodeSet};
 
 pub(super) const SEE_AUDIT: &str = "see what quorate audit --verbose advises";
 /// The node labels of platforms whose upgrades replace or reimage the machines.
-const REPLACING: [(&str, &str); 5] = [
+const REPLACING: [(&str, &str); 7] = [
     ("cloud.google.com/gke-nodepool", "GKE"),
     ("eks.amazonaws.com/nodegroup", "EKS"),
     ("kubernetes.azure.com/agentpool", "AKS"),
     ("karpenter.sh/nodepool", "Karpenter"),
     ("kops.k8s.io/instancegroup", "kops"),
+    ("doks.digitalocean.com/node-pool", "DigitalOcean"),
+    ("lke.linode.com/pool-id", "Linode"),
 ];
 
 impl Upgrade<'_> {
@@ -36,6 +39,7 @@ impl Upgrade<'_> {
         let infos = || nodes.iter().map(|node| view.nodes().info(node));
         let is_set = |label| infos().any(|node| node.labels.contains_key(label));
         let mut report = UpgradeReport {
+            now: Present::of(view, groups),
             nodes: nodes.len(),
             replace: self.replace,
             cordoned: infos().filter(|it| it.is_cordoned()).map(|it| it.name.clone()).collect(),
@@ -46,16 +50,13 @@ impl Upgrade<'_> {
             self.add_local_data(nodes, &mut report);
         }
         self.add_empty_dirs(nodes, groups, &mut report);
+        for name in view.snapshot().gaps.left_out() {
+            let obstacle = Obstacle::new(Kind::MayStop, name, LEFT_OUT, SEE_AUDIT);
+            report.add(Obstacle { is_unjudged: true, ..obstacle }, &[]);
+        }
         let mut add = |kind, object: String, because: &str, remedy: &str| {
             report.add(Obstacle::new(kind, object, because, remedy), &[]);
         };
-        view.snapshot().gaps.left_out().for_each(|it| add(Kind::MayStop, it, LEFT_OUT, SEE_AUDIT));
-        let mut pods = nodes.iter().flat_map(|node| view.pods_on(node));
-        if let Some(warning) = LonghornCopies::of(view).warning(1)
-            && pods.any(|pod| longhorn::is_instance_manager(pod))
-        {
-            add(Kind::MayBlock, "Longhorn".into(), &warning, longhorn::REMEDY);
-        }
         let Some(budgets) = self.question.budgets else {
             let remedy = "run the command as a user who may list them";
             add(Kind::MayBlock, "PodDisruptionBudgets".into(), "they could not be listed", remedy);
@@ -89,6 +90,24 @@ impl Upgrade<'_> {
             add(Kind::MayStop, group.key.to_string(), &because, remedy);
         }
         report
+    }
+
+    /// Adds what may block a drain although the simulation does not show it. This comes last, so
+    /// that a doubt does not hide a block of the same object that the simulation has found.
+    pub(super) fn add_doubts(&self, nodes: &[NodeIndex], report: &mut UpgradeReport) {
+        let view = self.question.view;
+        let mut pods = nodes.iter().flat_map(|node| view.pods_on(*node));
+        if let Some(warning) = LonghornCopies::of(view).warning(1)
+            && pods.any(|pod| longhorn::is_instance_manager(pod))
+        {
+            let obstacle =
+                Obstacle::new(Kind::MayBlock, LONGHORN.into(), &warning, longhorn::REMEDY);
+            report.add(Obstacle { is_of_longhorn: true, ..obstacle }, &[]);
+        }
+        if self.replace {
+            let budgets = BudgetIndex::new(self.question.budgets.unwrap_or_default(), view);
+            nodes.iter().for_each(|node| karpenter::add_obstacles(view, &budgets, *node, report));
+        }
     }
 
     /// Reports the databases on these nodes that keep their data in `emptyDir` volumes. A database
@@ -163,7 +182,10 @@ impl Upgrade<'_> {
 }
 
 /// Whether a short outage of this group during an upgrade is reported as an obstacle. It is not for
-/// a group that can lose no member, because no order of drains avoids that.
+/// a group that can lose no member, because no order of drains avoids that. Nor is it for pods
+/// that are only guessed to be a database, and have no claims.
 pub(super) fn must_serve(group: &GroupStanding<'_>) -> bool {
-    group.is_tolerant() && !group.definition.terms.needs_no_budget
+    let is_stateless =
+        group.definition.is_unknown() && !group.pods.pods().any(|it| it.has_claims());
+    group.is_tolerant() && !group.definition.terms.needs_no_budget && !is_stateless
 }

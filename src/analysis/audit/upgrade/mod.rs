@@ -5,6 +5,7 @@
 //! copy of the cluster, and in several orders, because each tool has its own.
 
 mod hazards;
+mod karpenter;
 mod moving;
 mod report;
 mod rollout;
@@ -25,7 +26,7 @@ use crate::analysis::replay::Replay;
 use crate::api::Objects;
 use crate::framework::Framework;
 use crate::model::Str;
-use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
+use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, TopologyMemo};
 
 /// How many orders of the nodes are simulated by default. Four nodes can be ordered in 24 ways.
 const ORDERS_MIN: u64 = 24;
@@ -37,7 +38,14 @@ const ORDERS_MAX: u64 = 128;
 /// this many pods have been copied or scheduled in total.
 const WORK_MAX: usize = 30_000;
 
+/// The start of a key that accepts the loss of data, as in `lost-data:db/orders`.
+pub(crate) const LOST_DATA: &str = "lost-data:";
+/// The name of all obstacles that Longhorn's instance managers cause. Their own names change with
+/// each release of Longhorn.
+const LONGHORN: &str = "Longhorn";
+
 /// The upgrade that a user asks about.
+#[derive(Clone, Copy)]
 pub(crate) struct Upgrade<'a> {
     pub question: &'a AuditQuestion<'a>,
     pub objects: &'a Objects,
@@ -51,7 +59,7 @@ impl Upgrade<'_> {
     /// Simulates the upgrade of the named nodes, first in the order of `names` and then in random
     /// orders.
     pub(crate) fn forecast(&self, names: &[Str]) -> Result<UpgradeReport, LossError> {
-        let AuditQuestion { view, framework, pods, topology, accepted, .. } = *self.question;
+        let AuditQuestion { view, framework, pods, topology, .. } = *self.question;
         let nodes = nodes_named(view, names)?;
         let domains = FailureDomains::of(view, topology);
         let replay = Replay::new(view, framework, pods).with_domains(&domains);
@@ -86,23 +94,44 @@ impl Upgrade<'_> {
             order.shuffle(&mut chance);
         }
         report.orders_limited = report.orders < wanted;
+        self.add_doubts(&nodes, &mut report);
         if hung == report.orders {
             report.outcome = Ending::Hangs;
         } else if report.obstacles.iter().any(|obstacle| obstacle.kind.is_of_drain()) {
             report.outcome = Ending::MayHang;
         }
+        self.accept(groups, &mut report);
+        if report.replacing_platform.is_some() && !self.replace {
+            report.replacement = Some(Box::new(Self { replace: true, ..*self }.forecast(names)?));
+        }
+        Ok(report)
+    }
 
+    /// Notes which obstacles are accepted, and sorts them behind the others.
+    fn accept(&self, groups: &[GroupStanding<'_>], report: &mut UpgradeReport) {
+        let AuditQuestion { view, accepted, .. } = *self.question;
         let by_name: BTreeMap<_, _> = groups.iter().map(|it| (it.key.to_string(), it)).collect();
         for obstacle in &mut report.obstacles {
             let group = obstacle.database.as_ref().and_then(|name| by_name.get(name));
             let reason = group.and_then(|it| accepted.reason(view.snapshot(), it));
-            obstacle.accepted = reason.or_else(|| accepted.named.get(&obstacle.object)).cloned();
+            let database = group.map(|it| it.key.database());
+            let mut keys = std::iter::once(&obstacle.object).chain(&database);
+            let of_loss = keys.find_map(|name| accepted.named.get(&format!("{LOST_DATA}{name}")));
+            let of_loss = of_loss.filter(|_| obstacle.kind == Kind::LosesData);
+            let mut reason = of_loss.or(reason).or_else(|| accepted.named.get(&obstacle.object));
+            if obstacle.is_of_longhorn {
+                obstacle.object = LONGHORN.to_owned();
+                reason = reason.or_else(|| accepted.named.get(LONGHORN));
+            }
+            obstacle.loss_accepted = of_loss.cloned();
+            obstacle.accepted = reason.cloned();
             if obstacle.kind <= Kind::Stops {
                 report.unknown.remove(&obstacle.object);
                 report.interrupted.remove(&obstacle.object);
             }
         }
         report.obstacles.sort_by_key(|obstacle| (obstacle.accepted.is_some(), obstacle.kind));
-        Ok(report)
+        let mut is_first = true;
+        report.obstacles.retain(|it| !it.is_of_longhorn || std::mem::take(&mut is_first));
     }
 }

@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use crate::analysis::drain::DrainedNode;
+use crate::analysis::present::Present;
 use crate::model::Str;
 
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct UpgradeReport {
+    pub now: Present,
     pub outcome: Ending,
     pub nodes: usize,
     pub replace: bool,
@@ -35,12 +37,14 @@ pub(crate) struct UpgradeReport {
     pub cordoned: BTreeSet<Str>,
     /// The name of the nodes' platform, such as GKE, if its upgrades replace the machines.
     pub replacing_platform: Option<&'static str>,
+    /// On such a platform, the forecast for replaced nodes, unless this report is that forecast.
+    pub replacement: Option<Box<UpgradeReport>>,
     /// The drains of the first simulated order in which the upgrade hangs. If it never hangs, they
     /// are those of the first order.
     pub steps: Vec<DrainedNode>,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Ending {
     #[default]
@@ -50,6 +54,7 @@ pub(crate) enum Ending {
 }
 
 #[derive(Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Obstacle {
     pub kind: Kind,
     /// The name of the database, budget, pod or node that the obstacle is about.
@@ -62,6 +67,13 @@ pub(crate) struct Obstacle {
     pub order: Vec<Str>,
     /// The reason why a user has accepted this obstacle, if one has.
     pub accepted: Option<Str>,
+    /// The reason from a line that accepts this loss of data in particular.
+    pub loss_accepted: Option<Str>,
+    /// Whether the object is an obstacle only because Quorate cannot judge it.
+    #[serde(skip)]
+    pub is_unjudged: bool,
+    #[serde(skip)]
+    pub is_of_longhorn: bool,
 }
 
 /// The kinds of obstacles to an upgrade, the worst first.
@@ -97,6 +109,21 @@ impl Obstacle {
 }
 
 impl UpgradeReport {
+    /// The losses of data that no line of their own accepts, also those of the replacement.
+    pub(crate) fn open_losses(&self) -> impl Iterator<Item = &Obstacle> {
+        let all = self.obstacles.iter().chain(self.replacement.iter().flat_map(|it| &it.obstacles));
+        all.filter(|it| it.kind == Kind::LosesData && it.loss_accepted.is_none())
+    }
+
+    pub(crate) fn is_worse_than(&self, other: &Self) -> bool {
+        let harm = |report: &Self| {
+            let count = |kind| report.obstacles.iter().filter(|it| it.kind == kind).count();
+            let [lost, stops, may_stop] = [Kind::LosesData, Kind::Stops, Kind::MayStop].map(count);
+            (lost, stops, report.outcome, may_stop, report.interrupted.len())
+        };
+        harm(self) > harm(other)
+    }
+
     pub(super) fn has(&self, is_of_drain: bool, object: &str) -> bool {
         self.obstacles.iter().any(|it| it.kind.is_of_drain() == is_of_drain && it.object == object)
     }

@@ -10,7 +10,7 @@ use super::{Kind, Obstacle, UpgradeReport};
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::{
     Course, Dependents, Drain, DrainReport, DrainedNode, Drains, Held, NO_CONTROLLER, Outcome,
-    Variation,
+    Variation, longhorn,
 };
 use crate::analysis::forecast::Scheduling;
 use crate::analysis::words;
@@ -137,6 +137,7 @@ impl Rollout<'_> {
         let mut obstacle =
             Obstacle::new(Kind::Blocks, drain.blocked_by.clone(), &drain.because, MAKE_ROOM);
         let Some(held) = held else { return obstacle };
+        obstacle.is_of_longhorn = held.pods.iter().all(|pod| longhorn::is_instance_manager(pod));
         let question = self.upgrade.question;
         let today = question.view.snapshot();
         let has_moved =

@@ -13,7 +13,7 @@ use crate::groups::GroupKey;
 use crate::kubernetes::daemon::questions::Questions;
 use crate::model::{PodKey, Str, any_of};
 use crate::placement::map::{DECLARED, StoppingDomains, stops_without};
-use crate::placement::{self, Census, FailureDomains, GroupStanding, HOST, Health, Serves, Stops};
+use crate::placement::{Census, FailureDomains, GroupStanding, HOST, Health, Serves, Stops};
 use crate::snapshot::View;
 
 pub(super) const API_VERSION: &str = "status.quorate.dev/v1alpha1";
@@ -126,7 +126,7 @@ impl Quorum {
         key: &GroupKey,
         census: &Census,
     ) -> Option<Self> {
-        let group = GroupStanding::counted(view, domains, key, placement::State::Now, census)?;
+        let group = GroupStanding::counted(view, domains, key, census)?;
         let voters = group.pods.voters();
         let ready = voters.filter(|member| Health::of(view, &member.pod, member.node).is_ready());
 

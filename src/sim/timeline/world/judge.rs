@@ -11,7 +11,7 @@ use super::workloads::claim_names;
 use crate::api::{Change, ObjectChange};
 use crate::groups::GroupKey;
 use crate::model::{Instant, PodKey, Str};
-use crate::placement::{Census, FailureDomains, GroupStanding, Rating, State, Stops, Topology};
+use crate::placement::{Census, FailureDomains, GroupStanding, Purpose, Rating, Stops, Topology};
 use crate::sim::timeline::script::{EXISTING, Script};
 use crate::snapshot::Snapshot;
 
@@ -265,14 +265,10 @@ impl<'a> Judge<'a> {
     fn judge(&self, snapshot: &Snapshot, key: &PodKey) -> Option<Verdict> {
         let view = snapshot.view();
         let domains = FailureDomains::of(&view, self.topology);
-        let census = Census::of_simulation();
-        let requirements: Vec<GroupStanding<'_>> = snapshot
-            .groups()
-            .of_database(&key.namespace, &key.name)
-            .filter_map(|(key, _)| {
-                GroupStanding::counted(&view, &domains, key, State::Now, &census)
-            })
-            .collect();
+        let census = Census::of(Purpose::Simulation);
+        let parts = snapshot.groups().of_database(&key.namespace, &key.name);
+        let judge = |(key, _)| GroupStanding::counted(&view, &domains, key, &census);
+        let requirements = Vec::from_iter(parts.filter_map(judge));
 
         let mut verdict = Verdict::default();
         requirements.iter().for_each(|standing| verdict.add(standing, &domains));

@@ -1,0 +1,41 @@
+//! What is wrong before anything happens. A forecast names only the databases that it touches, so
+//! its verdict would hide an outage elsewhere, and all that was not read.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use super::verdict::LEFT_OUT;
+use crate::placement::{GroupStanding, Serves};
+use crate::snapshot::View;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Present {
+    /// The groups that have no quorum.
+    pub down: BTreeSet<String>,
+    /// The groups that may not serve, and the resources that are not judged, each with the reason.
+    pub unknown: BTreeMap<String, String>,
+    /// How many charts and applications only Helm, Flux or Argo CD can render.
+    pub unread_charts: usize,
+}
+
+impl Present {
+    pub(crate) fn of(view: &View<'_>, groups: &[GroupStanding<'_>]) -> Self {
+        let gaps = &view.snapshot().gaps;
+        let mut present = Self {
+            down: BTreeSet::new(),
+            unknown: gaps.left_out().map(|name| (name, LEFT_OUT.to_owned())).collect(),
+            unread_charts: gaps.charts.len(),
+        };
+        for group in groups {
+            let name = group.key.to_string();
+            match group.serves() {
+                Serves::No(_) => _ = present.down.insert(name),
+                Serves::Unknown(gap) => _ = present.unknown.insert(name, gap.to_string()),
+                Serves::Yes => {}
+            }
+        }
+        present
+    }
+}
