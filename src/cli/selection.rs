@@ -8,7 +8,7 @@ use super::suggestion::suggestion;
 use crate::model::{LabelSelector, LabelSelectorRequirement, Selector, Str};
 use crate::placement::map::{Database, Map};
 use crate::placement::{FailureDomains, Topology};
-use crate::snapshot::Snapshot;
+use crate::snapshot::{AbsentMembers, Snapshot};
 
 #[derive(Debug, clap::Args)]
 pub struct SelectorArgs {
@@ -75,13 +75,14 @@ impl<'a> Selection<'a> {
     }
 }
 
-/// The databases that have a pod with these labels.
+/// The databases that have a pod with these labels, or ask for one.
 fn labelled(snapshot: &Snapshot, labels: &Selector) -> BTreeSet<String> {
     let groups = snapshot.groups().iter().filter(|(_, group)| {
         let placed = group.members.values().map(|member| &member.pod);
         placed.chain(group.waiting.values()).any(|pod| labels.matches(&pod.labels))
     });
-    groups.map(|(key, _)| key.database()).collect()
+    let absent = AbsentMembers::of(snapshot, None);
+    groups.map(|(key, _)| key).chain(absent.selected(labels)).map(|key| key.database()).collect()
 }
 
 fn whole_name(part: &Database) -> String {

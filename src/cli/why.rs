@@ -14,7 +14,7 @@ use super::terminal::screen;
 use super::{Format, print, print_json, print_yaml};
 use crate::analysis::controllers::awaits_removal;
 use crate::analysis::explain::{
-    ClusterCopy, ExplainQuestion, Explanation, PodlessDatabase, StoppedDatabase, down_reason,
+    ClusterCopy, ExplainQuestion, Explanation, MissingPods, StoppedDatabase, down_reason,
     explain_with_copy, refusal,
 };
 use crate::api::{self, DEFAULT_SCHEDULER, Objects};
@@ -28,7 +28,7 @@ use crate::placement::map::Map;
 use crate::placement::{
     Census, ClusterStanding, FailureDomains, MapHealth, unknown_required_level,
 };
-use crate::report::{Detail, podless_text, recorded_text, stopped_text, waiting_text};
+use crate::report::{Detail, missing_pods_text, recorded_text, stopped_text, waiting_text};
 use crate::scheduler::{ANNOTATION, Reasons, topology};
 use crate::sim::manifests::forget_new_claims;
 use crate::sim::placer::Placer;
@@ -84,7 +84,7 @@ struct ReadCluster<'a> {
 struct WaitingReport {
     schema: &'static str,
     stopped: Vec<StoppedDatabase>,
-    without_pods: Vec<PodlessDatabase>,
+    missing_pods: Vec<MissingPods>,
     /// The pods that wait for a node, or are stuck on one that is down.
     pods: Vec<Explanation>,
     /// The pods that are down on a node that works.
@@ -154,29 +154,29 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
             && needs_help(&snapshot, pod)
     });
     let pods = waiting.map(explain).collect::<anyhow::Result<_>>()?;
-    let podless = groups.iter().filter_map(PodlessDatabase::of).collect();
-    print_all(args, stopped, podless, pods, snapshot.selected.is_some())?;
+    let missing = groups.iter().filter_map(MissingPods::of).collect();
+    print_all(args, stopped, missing, pods, snapshot.selected.is_some())?;
     Ok(ExitCode::SUCCESS)
 }
 
 fn print_all(
     args: &WhyArgs,
     stopped: Vec<StoppedDatabase>,
-    mut podless: Vec<PodlessDatabase>,
+    mut missing: Vec<MissingPods>,
     mut pods: Vec<Explanation>,
     is_selection: bool,
 ) -> anyhow::Result<()> {
     let invocation = args.scope.invocation();
-    podless.iter_mut().for_each(|it| connect(&mut it.steps, &invocation.connection()));
+    missing.iter_mut().for_each(|it| connect(&mut it.steps, &invocation.connection()));
     pods.sort_by_key(|pod| pod.stopped.is_empty());
     match args.output {
-        Format::Json => print_json(&WaitingReport::of(stopped, podless, pods))?,
-        Format::Yaml => print_yaml(&WaitingReport::of(stopped, podless, pods))?,
+        Format::Json => print_json(&WaitingReport::of(stopped, missing, pods))?,
+        Format::Yaml => print_yaml(&WaitingReport::of(stopped, missing, pods))?,
         Format::Text => {
             print(&stopped_text(&stopped, &screen()))?;
-            print(&podless_text(&podless, &invocation, &screen()))?;
+            print(&missing_pods_text(&missing, &invocation, &screen()))?;
             match pods.is_empty() && is_selection {
-                _ if pods.is_empty() && !podless.is_empty() => {}
+                _ if pods.is_empty() && !missing.is_empty() => {}
                 true => print("No pod of the selected databases waits for a node.\n")?,
                 false => print(&waiting_text(&pods, &invocation, &screen()))?,
             }
@@ -247,11 +247,11 @@ pub(super) fn explain_with(
 impl WaitingReport {
     fn of(
         stopped: Vec<StoppedDatabase>,
-        without_pods: Vec<PodlessDatabase>,
+        missing_pods: Vec<MissingPods>,
         pods: Vec<Explanation>,
     ) -> Self {
         let (pods, down) = pods.into_iter().partition(|pod| pod.down.is_none() || pod.is_stuck());
-        Self { schema: SCHEMA, stopped, without_pods, pods, down }
+        Self { schema: SCHEMA, stopped, missing_pods, pods, down }
     }
 }
 

@@ -304,7 +304,7 @@ impl Catalogue {
     }
 
     /// If a preset knows this kind of resource: a definition of that preset, and how many members
-    /// the resource asks for.
+    /// the resource asks for. Without a number, operators run at least one.
     pub(crate) fn asked_by(&self, resource: &CustomResource) -> Option<(&Arc<Definition>, u32)> {
         let declared = self.declaring.iter().find_map(|(known, place)| {
             let is_it = known.kind == resource.kind && known.group == resource.group;
@@ -317,7 +317,10 @@ impl Catalogue {
                 Some((definition, &size.field))
             })
         })?;
-        Some((definition, resource.number(path, &|_| BTreeSet::new())?.min(MEMBERS_MAX)))
+        Some((
+            definition,
+            resource.number(path, &|_| BTreeSet::new()).unwrap_or(1).min(MEMBERS_MAX),
+        ))
     }
 
     /// Returns the definitions of the presets, without their copies for forks.

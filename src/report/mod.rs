@@ -58,4 +58,4 @@ pub(crate) use steps::sentence;
 pub use table::table;
 pub(crate) use upgrade::upgrade_text;
 pub use why::{Detail, waiting_text};
-pub(crate) use why::{podless_text, stopped_text};
+pub(crate) use why::{missing_pods_text, stopped_text};

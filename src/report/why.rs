@@ -11,7 +11,7 @@ use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::steps::StepsText;
 use crate::analysis::explain::{
-    Explanation, PodlessDatabase, SpreadCount, StoppedDatabase, SuggestedChange,
+    Explanation, MissingPods, SpreadCount, StoppedDatabase, SuggestedChange,
 };
 use crate::api::DEFAULT_SCHEDULER;
 use crate::framework::describe;
@@ -50,13 +50,13 @@ pub(crate) fn stopped_text(stopped: &[StoppedDatabase], screen: &Screen) -> Stri
     lines.chain(others).map(paint).collect()
 }
 
-pub(crate) fn podless_text(
-    all: &[PodlessDatabase],
+pub(crate) fn missing_pods_text(
+    all: &[MissingPods],
     invocation: &Invocation,
     screen: &Screen,
 ) -> String {
-    let paragraphs = all.iter().map(|PodlessDatabase { database, because, steps }| {
-        screen.wrap("", &format!("{database} has no pod, but {because}."))
+    let paragraphs = all.iter().map(|MissingPods { database, because, steps }| {
+        screen.wrap("", &format!("{database} lacks members: {because}."))
             + &StepsText { invocation, screen, indent: "  " }.remedy(steps)
     });
     paragraphs.collect()

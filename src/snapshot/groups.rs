@@ -109,6 +109,14 @@ impl Groups {
         self.controllers.above(pod.template.owner.as_ref())
     }
 
+    /// Returns a controller, followed by the chain of its owners.
+    pub(crate) fn with_owners<'a>(
+        &'a self,
+        first: &'a api::OwnerReference,
+    ) -> Vec<&'a api::OwnerReference> {
+        self.controllers.above(Some(first))
+    }
+
     /// Whether a custom resource has a value at `path`. Only fields that contain numbers or
     /// switches are stored, so other fields seem empty.
     pub fn has_field(&self, key: &PodKey, group: &str, kind: &str, path: &str) -> bool {

@@ -52,7 +52,10 @@ impl Acceptances {
             let is_by_image = key.preset.is_empty();
 
             let members = group.voters();
-            let owners = snapshot.groups().owners(&members.first()?.pod);
+            let owners = match members.first() {
+                Some(member) => snapshot.groups().owners(&member.pod),
+                None => snapshot.groups().with_owners(&group.pods.absence.as_ref()?.asker),
+            };
             owners.into_iter().find_map(|owner| {
                 let named = of_set(&owner.name).filter(|_| is_by_image);
                 annotation(&owner.kind, &owner.name).or(named)

@@ -174,11 +174,13 @@ impl<'a> Reading<'a> {
     }
 }
 
-/// Whether the user has told the operator to run no pods. Released dumps store that only as a
-/// doubt.
+/// Whether the user has told the operator to run no pods, as for a Ceph outside the cluster.
+/// Released dumps store a hibernation only as a doubt.
 pub(crate) fn is_switched_off(spec: &Value) -> bool {
-    let mut components = list(&spec["componentSpecs"]).chain([spec]);
-    components.any(|it| it["stop"] == true)
+    let shards = list(&spec["shardings"]).map(|it| &it["template"]);
+    let mut components = list(&spec["componentSpecs"]).chain(shards).chain([spec]);
+    components.any(|it| it["stop"] == true || it["stopped"] == true)
+        || spec["external"]["enable"] == true
         || [rules::HIBERNATES, rules::SHUT_DOWN].contains(&text(&spec[FIELD]["doubt"]))
 }
 

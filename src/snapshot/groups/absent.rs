@@ -34,6 +34,8 @@ pub(crate) struct Absence {
     pub asker: OwnerReference,
     /// Whether they belong to a database that has run. Otherwise, it may still be set up.
     pub is_loss: bool,
+    /// The labels of their pods, as far as they are known.
+    labels: Labels,
     pub(super) has_claims: bool,
     definition: Arc<Definition>,
 }
@@ -76,6 +78,16 @@ impl AbsentMembers {
     pub(crate) fn after(&self, key: Option<&GroupKey>) -> impl Iterator<Item = &GroupKey> {
         let first = key.map_or(Bound::Unbounded, Bound::Excluded);
         self.0.range::<GroupKey, _>((first, Bound::Unbounded)).map(|(key, _)| key)
+    }
+
+    /// The groups whose absent members may match. An operator can add any label to its pods, so
+    /// only a label that is known rules them out.
+    pub(crate) fn selected(&self, selector: &Selector) -> impl Iterator<Item = &GroupKey> {
+        let may_match = |Absence { asker, labels, .. }: &Absence| {
+            let is_open = |key: &str| asker.is_custom() && !labels.contains_key(key);
+            selector.requirements().iter().all(|it| is_open(&it.key) || it.matches(labels))
+        };
+        self.0.iter().filter(move |(_, absence)| may_match(absence)).map(|(key, _)| key)
     }
 
     /// Gives a group its absent members.
@@ -131,7 +143,11 @@ impl<'a> Search<'a> {
             let size = set.replicas - pods;
             let source = SizeSource::Ordinals;
             let asker = owner.clone();
-            self.add(key.clone(), Absence { size, source, asker, is_loss, has_claims, definition });
+            let labels = set.labels.clone();
+            self.add(
+                key.clone(),
+                Absence { size, source, asker, is_loss, labels, has_claims, definition },
+            );
         }
     }
 
@@ -172,7 +188,18 @@ impl<'a> Search<'a> {
             let source = SizeSource::CustomResource;
             let asker = reference_to(key, resource);
             let is_loss = has_data && is_wanted;
-            self.add(group, Absence { size, source, asker, is_loss, has_claims: true, definition });
+            self.add(
+                group,
+                Absence {
+                    size,
+                    source,
+                    asker,
+                    is_loss,
+                    labels: own.labels.clone(),
+                    has_claims: true,
+                    definition,
+                },
+            );
         }
         !groups.is_empty()
     }
@@ -193,6 +220,7 @@ impl<'a> Search<'a> {
             source: SizeSource::CustomResource,
             asker: reference_to(key, resource),
             is_loss: false,
+            labels: Labels::default(),
             has_claims: true,
             definition: definition.clone(),
         };

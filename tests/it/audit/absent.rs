@@ -22,7 +22,7 @@ fn a_database_without_pods_is_down_if_a_claim_has_data() {
     dump.ask("audit --fail-on down").exits(1);
     let why = dump.json("why db/pg");
     assert_eq!(why["stopped"][0]["database"], "db/pg");
-    assert_eq!(why["withoutPods"][0]["database"], "db/pg/instances");
+    assert_eq!(why["missingPods"][0]["database"], "db/pg/instances");
     dump.ask("why").prints("kubectl describe --namespace db cluster.postgresql.cnpg.io pg");
 
     let kafka = Dump::of("reports/strimzi-no-controllers");
@@ -38,7 +38,7 @@ fn a_volume_that_a_job_still_fills_has_no_data() {
     assert_eq!(state(&dump, "pg", "instances"), json!([null, 2]));
     dump.ask("audit --fail-on risk,down").exits(0);
     dump.ask(GATES).exits(1);
-    assert_eq!(dump.json("why")["withoutPods"][0]["database"], "db/pg/instances");
+    assert_eq!(dump.json("why")["missingPods"][0]["database"], "db/pg/instances");
     assert!(dump.json("what-if upgrade")["now"]["unknown"]["db/pg/instances"].is_string());
 }
 
@@ -85,14 +85,15 @@ fn a_deployment_gives_the_size_also_during_a_rollout() {
 #[test]
 fn another_known_resource_without_a_group_is_not_known() {
     let mut dump = Dump::of("reports/cnpg-hibernated");
-    let name = json!({"name": "queue", "namespace": "db", "uid": "7"});
-    let kind = json!({"apiVersion": "rabbitmq.com/v1beta1", "kind": "RabbitmqCluster"});
-    dump.0.push(kind);
-    let queue = dump.0.last_mut().unwrap();
-    (queue["metadata"], queue["spec"]) = (name, json!({"replicas": 3}));
+    dump.0.push(json!({
+        "apiVersion": "rabbitmq.com/v1beta1", "kind": "RabbitmqCluster", "spec": {"replicas": 3},
+        "metadata": {"name": "queue", "namespace": "db", "uid": "7"},
+    }));
     assert_eq!(state(&dump, "queue", ""), json!([null, 3]));
     dump.ask("audit --fail-on risk,down").exits(0);
     dump.ask(GATES).exits(1);
+    dump.clone().set("queue", "spec", json!({})).ask(GATES).exits(1);
+    dump.clone().set("queue", "spec.stopped", json!(true)).ask(GATES).exits(0);
     dump.set("queue", "spec.replicas", json!(0)).ask(GATES).exits(0);
 }
 
@@ -101,4 +102,29 @@ fn a_dump_without_stateful_sets_gets_a_warning() {
     let dump = Dump::of("charts/minio-four");
     assert!(!dump.ask("audit").stderr.contains("StatefulSets"));
     dump.without(&["StatefulSet"]).ask("audit").warns("has no StatefulSets");
+}
+
+#[test]
+fn a_database_without_pods_is_selected_and_accepted_like_any_other() {
+    let dump = Dump::of("reports/cnpg-no-pod");
+    for (selector, code) in
+        [("tier!=test", 1), ("cnpg.io/cluster=pg", 1), ("cnpg.io/cluster=ok", 0)]
+    {
+        dump.ask(&format!("audit --fail-on down --selector {selector}")).exits(code);
+    }
+    let annotations = json!({"quorate.dev/accept": "a test"});
+    dump.set("pg", "metadata.annotations", annotations).ask("audit --fail-on down").exits(0);
+}
+
+#[test]
+fn a_pool_without_pods_counts_beside_one_that_runs() {
+    let mut dump = Dump::of("reports/strimzi-no-controllers");
+    dump.get("KafkaNodePool", "controller")["spec"]["roles"] = json!(["broker"]);
+    assert_eq!(state(&dump, "bus", "brokers"), json!([false, 6]));
+    assert_eq!(dump.json("why")["missingPods"][0]["database"], "db/bus/brokers");
+    let new = dump.without(&["data-0-bus-controller-0", "data-0-bus-controller-1"]);
+    assert_eq!(
+        state(&new.without(&["data-0-bus-controller-2"]), "bus", "brokers"),
+        json!([null, 6])
+    );
 }

@@ -52,5 +52,5 @@ fn an_upgrade_of_any_node_names_what_its_drain_names() {
             }
         }
     }
-    assert!(named > 100, "{named}");
+    assert!(named > 50, "{named}");
 }

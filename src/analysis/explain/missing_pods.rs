@@ -1,31 +1,29 @@
-//! Databases that have no pod, so that no list of pods shows them.
+//! Members that no list of pods shows, because their ReplicaSet or operator has not created them.
 
 use serde::Serialize;
 
 use crate::api::OwnerReference;
-use crate::model::counted;
 use crate::placement::GroupStanding;
 use crate::steps::{Command, Step};
 
 #[derive(Debug, Serialize)]
-pub(crate) struct PodlessDatabase {
+pub(crate) struct MissingPods {
     /// The name of its group, as in the audit.
     pub database: String,
     pub because: String,
     pub steps: Vec<Step>,
 }
 
-impl PodlessDatabase {
+impl MissingPods {
     pub(crate) fn of(group: &GroupStanding<'_>) -> Option<Self> {
-        let asker = &group.pods.without_pods()?.asker;
-        let members = counted(group.size as usize, "member");
+        let asker = &group.pods.absence.as_ref()?.asker;
         let text = match asker.is_custom() {
             true => "read its status and its events, and then the log of its operator",
             false => "read its events",
         };
         Some(Self {
             database: group.key.to_string(),
-            because: format!("{} {} asks for {members}", asker.kind, asker.name),
+            because: format!("{} {} asks for pods that do not exist", asker.kind, asker.name),
             steps: vec![Step::inspect(text, describe_asker(&group.key.namespace, asker))],
         })
     }
