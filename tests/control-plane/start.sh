@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs a cluster whose nodes and pods can fail, until the script is interrupted. See README.md.
 set -eu
-program=$(realpath "${1:?usage: start.sh CONTROL-PLANE-PROGRAM}")
+program=$(realpath "${1:?usage: start.sh CONTROL-PLANE-PROGRAM [--bare]}")
 port=${PORT:-16443}
 etcd=http://127.0.0.1:$((port + 1))
 folder=$(mktemp -d)
@@ -45,8 +45,11 @@ until ./kubectl get --raw /readyz >/dev/null 2>&1; do
     done
     sleep 1
 done
-start controllers --kubeconfig=kubeconfig --failures
-start kube-scheduler --kubeconfig=kubeconfig --leader-elect=false --secure-port=0
+# With --bare, objects stay as they were created.
+if [ "${2:-}" != --bare ]; then
+    start controllers --kubeconfig=kubeconfig --failures
+    start kube-scheduler --kubeconfig=kubeconfig --leader-elect=false --secure-port=0
+fi
 
 {
     for node in a1 a2 b1 b2 c1 c2; do
