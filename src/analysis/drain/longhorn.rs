@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::analysis::words;
 use crate::api::PodDisruptionBudget;
-use crate::model::Str;
+use crate::model::{Labels, Str};
 use crate::snapshot::volumes::VolumeInfo;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
@@ -80,6 +80,11 @@ impl<'a> LonghornCopies<'a> {
 
 pub(crate) fn is_instance_manager(pod: &PodInfo) -> bool {
     pod.labels.get(COMPONENT).is_some_and(|component| &**component == INSTANCE_MANAGER)
+}
+
+/// The labels for the instance manager of a new node. The budget of no other node selects them.
+pub(crate) fn labels_on_new_node() -> Labels {
+    Labels::from_iter([(COMPONENT, INSTANCE_MANAGER)])
 }
 
 /// Whether this pod is a Longhorn instance manager, and the budget is one that Longhorn has created

@@ -74,7 +74,9 @@ fn healthy_clusters_pass_in_place() {
 
 #[test]
 fn healthy_clusters_pass_with_new_nodes() {
-    for name in ["zonal-pool", "full-pool-with-surge", "karpenter", "kafka-in-zones"] {
+    let names =
+        ["zonal-pool", "full-pool-with-surge", "karpenter", "kafka-in-zones", "cnpg-on-longhorn"];
+    for name in names {
         check(&case(&format!("healthy-{name}")), "--replace", "finishes", &[]);
     }
 }

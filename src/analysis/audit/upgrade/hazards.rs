@@ -112,8 +112,8 @@ impl Upgrade<'_> {
 
     /// Reports the databases on these nodes that keep their data in `emptyDir` volumes. A database
     /// with a single member becomes a `LosesData` obstacle, unless its engine is unknown or is
-    /// often a cache. The rest are only listed in `report.wiped`: in a larger
-    /// database, the other members restore the data.
+    /// often a cache. The rest are only listed in `report.wiped`: in a larger database, the other
+    /// members restore the data.
     fn add_empty_dirs(
         &self,
         nodes: &NodeSet,

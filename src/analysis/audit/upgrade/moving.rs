@@ -170,12 +170,9 @@ impl<'a> Rollout<'a> {
         self.cluster.apply(Change::upsert(node).into());
         for pod in self.pods_on(old).iter().filter(|pod| belongs_to_node(pod)) {
             let uid = format!("{} (new)", pod.uid).into();
-            // Drop the labels of Longhorn's instance manager, so that the old node's budget does
-            // not select the copy. Longhorn gives each node its own budget.
-            let labels = if longhorn::is_instance_manager(pod) {
-                Labels::default()
-            } else {
-                pod.labels.clone()
+            let labels = match longhorn::is_instance_manager(pod) {
+                true => longhorn::labels_on_new_node(),
+                false => pod.labels.clone(),
             };
             self.cluster.place(Arc::new(PodInfo { uid, labels, ..PodInfo::clone(pod) }), &new);
         }
