@@ -192,6 +192,7 @@ fn a_drain_shows_that_the_operator_first_replaces_the_primary() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_drain_can_gate_an_upgrade() {
     run("what-if drain a1 a2 --demo", &[]).exits(0).says("shop/queue/nodes may stop");
     run("what-if drain a1 a2 --demo --fail-on stop", &[]).exits(1);

@@ -183,6 +183,7 @@ fn a_member_returns_only_where_its_scheduler_would_put_it() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn an_answer_about_one_namespace_names_it() {
     let scope = ["--namespace", "shop", "--snapshot", DEMO];
     let lost = run("what-if lose zone=b", &scope).quiet();

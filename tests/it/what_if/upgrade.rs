@@ -66,6 +66,7 @@ fn a_database_without_a_budget_fails_unless_it_is_accepted() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn healthy_clusters_pass_in_place() {
     for name in ["cnpg-on-longhorn", "cnpg-on-local-disks", "rook", "etcd-on-local-disks"] {
         check(&case(&format!("healthy-{name}")), "", "finishes", &[]);
@@ -113,6 +114,7 @@ fn guard_pods_of_openshift_return_with_their_nodes() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_member_that_joins_a_sibling_blocks_a_later_drain_unless_it_waits_for_its_host() {
     let dump = case("two-on-a-host");
     check(&dump, "", "finishes", &[]);

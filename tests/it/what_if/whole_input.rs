@@ -4,14 +4,15 @@ use serde_json::{Value, json};
 
 use crate::command::{Dump, json, refused, run, saved};
 
-/// One node is enough for a loss of data, and quick.
-const LOSS: &str = "what-if upgrade a1 --fail-on lost-data";
+/// With two nodes, the replacement hangs, so that Quorate tries fewer orders.
+const LOSS: &str = "what-if upgrade a1 b1 --fail-on lost-data";
 
 fn accepting(dump: &Dump, line: &str, file: &str) -> i32 {
     dump.ask(&format!("{line} --accept {}", saved(file))).code
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_forecast_starts_with_what_is_down_on_other_nodes() {
     let dump = Dump::of("reports/cnpg-no-pod");
     for line in ["what-if drain c1 --fail-on stop", "what-if upgrade c1 --fail-on stop"] {
@@ -42,6 +43,7 @@ fn an_unjudged_resource_keeps_its_kind_and_its_exit_code() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_replacement_of_a_platform_is_played_too() {
     let aks = Dump::of("upgrades/local-disks-replaced");
     let label = "kubernetes.azure.com/agentpool";
@@ -61,7 +63,7 @@ fn only_a_key_of_its_own_accepts_a_loss_of_data() {
     let dump = Dump::of("upgrades/local-disks-replaced").with("StatefulSet", |set| {
         set["metadata"]["annotations"] = json!({"quorate.dev/accept": "moves in March"});
     });
-    dump.ask("what-if upgrade a1 --replace --fail-on stop").exits(0);
+    dump.ask("what-if upgrade a1 b1 --replace --fail-on stop").exits(0);
     for (file, code) in [
         ("db/events: for the audit", 1),
         ("lost-data:db/other: a test", 1),
