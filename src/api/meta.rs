@@ -138,10 +138,10 @@ where
     D: Deserializer<'de>,
 {
     let time: Option<Time> = Option::deserialize(deserializer)?;
-    Ok(time.map(|Time(time)| time))
+    Ok(time.and_then(|Time(time)| time))
 }
 
-struct Time(jiff::Timestamp);
+struct Time(Option<jiff::Timestamp>);
 
 impl<'de> Deserialize<'de> for Time {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -160,10 +160,14 @@ impl Visitor<'_> for TimeVisitor {
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Time, E> {
+        // Rancher's support bundles have each null as a text.
+        if text == "null" {
+            return Ok(Time(None));
+        }
         let time = text.parse::<jiff::Timestamp>().map_err(|_| {
             E::custom(format_args!("{text:?} is not a time such as 2006-01-02T15:04:05Z"))
         });
-        time.map(Time)
+        time.map(|time| Time(Some(time)))
     }
 }
 

@@ -374,8 +374,9 @@ fn ending(path: &Path) -> String {
 
 /// Whether one of several files may have objects.
 fn is_candidate(path: &Path) -> bool {
-    // Support bundles have lists of messages.
-    if path.to_string_lossy().ends_with("-errors.json") {
+    // Support bundles have lists of messages, and a list of definitions without kinds.
+    let is_definitions = path.ends_with("cluster-resources/custom-resource-definitions.json");
+    if is_definitions || path.to_string_lossy().ends_with("-errors.json") {
         return false;
     }
 

@@ -216,13 +216,25 @@ fn is_needed(kind: &str) -> bool {
         || Kind::ALL.iter().any(|own| own.name() == kind && own.need() != Need::Filed)
 }
 
-/// Looks for `kind: NAME` in a text that cannot be parsed.
+/// Looks for `kind: NAME` in a text that cannot be parsed. Operators have namesakes, such as the
+/// Node of Longhorn, which the `apiVersion` right before the kind shows.
 fn names_needed_kind(text: &str) -> bool {
-    let is_padding = |c: char| matches!(c, '"' | '\'' | ' ');
-    text.split("kind").skip(1).any(|after| {
-        let value = after.trim_start_matches(is_padding).strip_prefix(':').unwrap_or_default();
-        let mut words = value.trim_start_matches(is_padding).split(|c: char| !c.is_alphanumeric());
-        words.next().is_some_and(|name| !name.is_empty() && is_needed(name))
+    let value = |after| -> &str {
+        let is_padding = |c: char| matches!(c, '"' | '\'' | ' ');
+        let value = str::trim_start_matches(after, is_padding).strip_prefix(':');
+        value.unwrap_or_default().trim_start_matches(is_padding)
+    };
+    let is_foreign = |before| {
+        let version = str::rsplit_once(before, "apiVersion").map_or("", |(_, rest)| value(rest));
+        let mut words =
+            version.split(['"', '\'', ',', ' ', '\r', '\n']).filter(|it| !it.is_empty());
+        let group = words.next().and_then(|it| it.split_once('/')).map(|(group, _)| group);
+        let is_known = |group| Kind::ALL.iter().any(|kind| kind.group() == group);
+        words.next().is_none() && group.is_some_and(|group| !is_known(group) && group.contains('.'))
+    };
+    text.split("kind").zip(text.split("kind").skip(1)).any(|(before, after)| {
+        let name = value(after).split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default();
+        !name.is_empty() && is_needed(name) && !is_foreign(before)
     })
 }
 

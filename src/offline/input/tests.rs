@@ -281,6 +281,24 @@ fn a_bundle_is_read_as_a_folder_and_as_an_archive() {
 }
 
 #[test]
+fn the_oddities_of_support_bundles_are_no_errors() {
+    let folder = Folder::new("oddities");
+    let pod = r#"[{"metadata": {"name": "a", "creationTimestamp": "null"}}]"#;
+    let definitions = r#"{"items": [{"spec": {"names": {"kind": "Node"}}}]}"#;
+    let redacted = "- metadata:\n    ownerReferences:\n    \
+                    - apiVersion: longhorn.io/v1beta2\n      \
+                    kind: Node\n  status: {ip: ***HIDDEN***}\n";
+    folder.write("cluster-resources/pods/shop.json", pod);
+    folder.write("cluster-resources/custom-resource-definitions.json", definitions);
+    let file = "cluster-resources/custom-resources/managers/shop.yaml";
+    folder.write(file, redacted);
+    check_dump(&folder.0, &["a"], &["shop.yaml", "skipped 1 file without"]);
+
+    folder.write(file, redacted.replace("longhorn.io/v1beta2", "v1"));
+    assert!(read_dumps(std::slice::from_ref(&folder.0), false).is_err());
+}
+
+#[test]
 fn typing_mistakes_in_policies_are_named() {
     let folder = Folder::new("mistakes");
     let check = |version: &str, kind: &str, spec: &str, expected: &[&str]| {
