@@ -21,7 +21,14 @@ parts:
     schedulerName: master.schedulerName
     ownHosts: {field: master.podAntiAffinityPreset, value: hard}
     spread: {field: master.topologySpreadConstraints}
+    antiAffinity: master.affinity.podAntiAffinity
     replicas: master.replicaCount
+    labelled:
+      app.kubernetes.io/component=data:
+        schedulerName: data.schedulerName
+        spread: {field: data.topologySpreadConstraints}
+        antiAffinity: data.affinity.podAntiAffinity
+        replicas: data.replicaCount
 - name: data
   match:
     matchLabels: {app.kubernetes.io/component: data}
@@ -44,7 +51,14 @@ parts:
     schedulerName: data.schedulerName
     ownHosts: {field: data.podAntiAffinityPreset, value: hard}
     spread: {field: data.topologySpreadConstraints}
+    antiAffinity: data.affinity.podAntiAffinity
     replicas: data.replicaCount
+    labelled:
+      app.kubernetes.io/component=master:
+        schedulerName: master.schedulerName
+        spread: {field: master.topologySpreadConstraints}
+        antiAffinity: master.affinity.podAntiAffinity
+        replicas: master.replicaCount
 scheduler:
   fields: [master.schedulerName, data.schedulerName]
   note: paths are values of the charts

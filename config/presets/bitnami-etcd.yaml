@@ -16,6 +16,7 @@ parts:
   remedy:
     ownHosts: {field: podAntiAffinityPreset, value: hard, weight: 1}
     spread: {field: topologySpreadConstraints}
+    antiAffinity: affinity.podAntiAffinity
     replicas: replicaCount
 scheduler: {field: schedulerName, note: paths are values of the chart}
 defaultPlacement: preferred anti-affinity on hostname, weight 1 (podAntiAffinityPreset soft)

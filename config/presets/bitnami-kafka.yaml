@@ -21,7 +21,14 @@ parts:
     schedulerName: controller.schedulerName
     ownHosts: {field: controller.podAntiAffinityPreset, value: hard, weight: 1}
     spread: {field: controller.topologySpreadConstraints}
+    antiAffinity: controller.affinity.podAntiAffinity
     replicas: controller.replicaCount
+    labelled:
+      app.kubernetes.io/component=broker:
+        schedulerName: broker.schedulerName
+        spread: {field: broker.topologySpreadConstraints}
+        antiAffinity: broker.affinity.podAntiAffinity
+        replicas: broker.replicaCount
 - name: brokers
   match:
     matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}
@@ -45,7 +52,14 @@ parts:
     schedulerName: broker.schedulerName
     ownHosts: {field: broker.podAntiAffinityPreset, value: hard, weight: 1}
     spread: {field: broker.topologySpreadConstraints}
+    antiAffinity: broker.affinity.podAntiAffinity
     replicas: broker.replicaCount
+    labelled:
+      app.kubernetes.io/component=controller-eligible:
+        schedulerName: controller.schedulerName
+        spread: {field: controller.topologySpreadConstraints}
+        antiAffinity: controller.affinity.podAntiAffinity
+        replicas: controller.replicaCount
 scheduler:
   fields: [controller.schedulerName, broker.schedulerName]
   note: paths are values of the chart

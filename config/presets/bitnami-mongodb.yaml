@@ -21,14 +21,17 @@ parts:
     schedulerName: schedulerName
     ownHosts: {field: podAntiAffinityPreset, value: hard, weight: 1}
     spread: {field: topologySpreadConstraints}
+    antiAffinity: affinity.podAntiAffinity
     replicas: replicaCount
     labelled:
       app.kubernetes.io/component=arbiter:
         schedulerName: arbiter.schedulerName
         spread: {field: arbiter.topologySpreadConstraints}
+        antiAffinity: arbiter.affinity.podAntiAffinity
       app.kubernetes.io/component=hidden:
         schedulerName: hidden.schedulerName
         spread: {field: hidden.topologySpreadConstraints}
+        antiAffinity: hidden.affinity.podAntiAffinity
         replicas: hidden.replicaCount
 - name: shard
   match:
@@ -48,12 +51,12 @@ parts:
       https://mongodb.com/docs/manual/reference/mongodb-defaults/
   why: Each shard is a replica set. The arbiter votes too.
   remedy:
-    schedulerName: common.schedulerName
+    schedulerName: shardsvr.dataNode.schedulerName
     spread: {field: shardsvr.dataNode.affinity}
     replicas: shardsvr.dataNode.replicaCount
     labelled:
       app.kubernetes.io/component=shardsvr-arbiter:
-        schedulerName: common.schedulerName
+        schedulerName: shardsvr.arbiter.schedulerName
         spread: {field: shardsvr.arbiter.affinity}
 - name: config
   match:
@@ -72,7 +75,7 @@ parts:
       https://mongodb.com/docs/manual/reference/mongodb-defaults/
   why: The config servers are a replica set.
   remedy:
-    schedulerName: common.schedulerName
+    schedulerName: configsvr.schedulerName
     ownHosts: {field: configsvr.podAntiAffinityPreset, value: hard, weight: 1}
     spread: {field: configsvr.affinity}
     replicas: configsvr.replicaCount
@@ -81,7 +84,9 @@ scheduler:
   - schedulerName
   - arbiter.schedulerName
   - hidden.schedulerName
-  - common.schedulerName
+  - configsvr.schedulerName
+  - shardsvr.dataNode.schedulerName
+  - shardsvr.arbiter.schedulerName
   note: values of the charts; the first three are those of mongodb, the rest of mongodb-sharded
 defaultPlacement: preferred anti-affinity on hostname, weight 1 (podAntiAffinityPreset soft)
 verified:

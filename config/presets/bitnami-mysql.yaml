@@ -21,10 +21,15 @@ parts:
     Each secondary has the data, but nothing promotes one automatically: you have to do it.
   remedy:
     schedulerName: secondary.schedulerName
-    spread:
-      field: secondary.topologySpreadConstraints
-      note: primary.topologySpreadConstraints needs the same, and both must select all members
+    spread: {field: secondary.topologySpreadConstraints}
     replicas: secondary.replicaCount
+    antiAffinity: secondary.affinity.podAntiAffinity
+    labelled:
+      app.kubernetes.io/component=primary:
+        schedulerName: primary.schedulerName
+        spread: {field: primary.topologySpreadConstraints}
+        antiAffinity: primary.affinity.podAntiAffinity
+        replicas: secondary.replicaCount
 scheduler:
   fields: [primary.schedulerName, secondary.schedulerName]
   note: paths are values of the charts. The label shows the initial primary, not the current one

@@ -19,6 +19,7 @@ parts:
     schedulerName: postgresql.schedulerName
     ownHosts: {field: postgresql.podAntiAffinityPreset, value: hard, weight: 1}
     spread: {field: postgresql.topologySpreadConstraints}
+    antiAffinity: postgresql.affinity.podAntiAffinity
     replicas: postgresql.replicaCount
 scheduler:
   fields: [postgresql.schedulerName, witness.schedulerName]

@@ -22,10 +22,15 @@ parts:
     Each read replica has the data, but nothing promotes one automatically: you have to do it.
   remedy:
     schedulerName: readReplicas.schedulerName
-    spread:
-      field: readReplicas.topologySpreadConstraints
-      note: primary.topologySpreadConstraints needs the same, and both must select all members
+    spread: {field: readReplicas.topologySpreadConstraints}
     replicas: readReplicas.replicaCount
+    antiAffinity: readReplicas.affinity.podAntiAffinity
+    labelled:
+      app.kubernetes.io/component=primary:
+        schedulerName: primary.schedulerName
+        spread: {field: primary.topologySpreadConstraints}
+        antiAffinity: primary.affinity.podAntiAffinity
+        replicas: readReplicas.replicaCount
 scheduler:
   fields: [primary.schedulerName, readReplicas.schedulerName]
   note: paths are values of the chart

@@ -24,11 +24,13 @@ parts:
     schedulerName: redis.schedulerName
     ownHosts: {field: redis.podAntiAffinityPreset, value: hard, weight: 1}
     spread: {field: redis.topologySpreadConstraints}
+    antiAffinity: redis.affinity.podAntiAffinity
     replicas: cluster.nodes
     labelled:
       app.kubernetes.io/name=valkey-cluster:
         schedulerName: valkey.schedulerName
         spread: {field: valkey.topologySpreadConstraints}
+        antiAffinity: valkey.affinity.podAntiAffinity
         replicas: cluster.nodes
 scheduler:
   fields: [redis.schedulerName, valkey.schedulerName]

@@ -19,6 +19,7 @@ parts:
     schedulerName: replica.schedulerName
     ownHosts: {field: replica.podAntiAffinityPreset, value: hard, weight: 1}
     spread: {field: replica.topologySpreadConstraints}
+    antiAffinity: replica.affinity.podAntiAffinity
     replicas: replica.replicaCount
 - name: replicas
   match:
@@ -40,7 +41,14 @@ parts:
   remedy:
     schedulerName: replica.schedulerName
     spread: {field: replica.topologySpreadConstraints}
+    antiAffinity: replica.affinity.podAntiAffinity
     replicas: replica.replicaCount
+    labelled:
+      app.kubernetes.io/component=master:
+        schedulerName: master.schedulerName
+        spread: {field: master.topologySpreadConstraints}
+        antiAffinity: master.affinity.podAntiAffinity
+        replicas: replica.replicaCount
 scheduler:
   fields: [master.schedulerName, replica.schedulerName]
   note: paths are values of the chart

@@ -67,6 +67,7 @@ helpers:
   spread:
     field: spec.template.spec.topologySpreadConstraints
     note: "if spec.template.spec is new, it also needs containers: []"
+  antiAffinity: spec.template.spec.affinity.podAntiAffinity
 customResource: {group: postgresql.cnpg.io, kind: Cluster, plural: clusters, size: spec.instances}
 verified:
   by: recorded

@@ -29,7 +29,11 @@ parts:
     budget:
       writtenBack: true
       how: >-
-        wait until the health of the cluster is green; the operator then lets one pod go
+        wait until the health of the cluster is green. If it is, run a second ingest node, because
+        the operator lets no pod go while there is only one
+      howIfSingle: >-
+        run at least three master nodes and two data nodes, or set spec.podDisruptionBudget to {}:
+        with only one of either, the operator lets no pod go
     replace:
       by: source
       source: >-
@@ -69,7 +73,11 @@ parts:
     budget:
       writtenBack: true
       how: >-
-        wait until the health of the cluster is green; the operator then lets one pod go
+        wait until the health of the cluster is green. If it is, run a second ingest node, because
+        the operator lets no pod go while there is only one
+      howIfSingle: >-
+        run at least three master nodes and two data nodes, or set spec.podDisruptionBudget to {}:
+        with only one of either, the operator lets no pod go
     replace:
       by: source
       source: >-
@@ -110,7 +118,11 @@ parts:
     budget:
       writtenBack: true
       how: >-
-        wait until the health of the cluster is green; the operator then lets one pod go
+        wait until the health of the cluster is green. If it is, run a second ingest node, because
+        the operator lets no pod go while there is only one
+      howIfSingle: >-
+        run at least three master nodes and two data nodes, or set spec.podDisruptionBudget to {}:
+        with only one of either, the operator lets no pod go
     replace:
       by: source
       source: >-
@@ -152,7 +164,11 @@ parts:
     budget:
       writtenBack: true
       how: >-
-        wait until the health of the cluster is green; the operator then lets one pod go
+        wait until the health of the cluster is green. If it is, run a second ingest node, because
+        the operator lets no pod go while there is only one
+      howIfSingle: >-
+        run at least three master nodes and two data nodes, or set spec.podDisruptionBudget to {}:
+        with only one of either, the operator lets no pod go
     replace:
       by: source
       source: >-

@@ -33,7 +33,9 @@ parts:
     PostgreSQL and Redis, any replica can be promoted.
   remedy:
     schedulerName: spec.schedulingPolicy.schedulerName
-    spread: {field: "spec.componentSpecs[].schedulingPolicy.topologySpreadConstraints"}
+    spread:
+      field: "spec.componentSpecs[].schedulingPolicy.topologySpreadConstraints"
+      note: a new schedulingPolicy replaces spec.schedulingPolicy, so copy that into it
     replicas: "spec.componentSpecs[].replicas"
     replace:
       by: source
@@ -46,7 +48,9 @@ parts:
     labelled:
       apps.kubeblocks.io/sharding-name:
         schedulerName: spec.schedulingPolicy.schedulerName
-        spread: {field: "spec.shardings[].template.schedulingPolicy.topologySpreadConstraints"}
+        spread:
+          field: "spec.shardings[].template.schedulingPolicy.topologySpreadConstraints"
+          note: a new schedulingPolicy replaces spec.schedulingPolicy, so copy that into it
         replicas: "spec.shardings[].template.replicas"
         replace:
           by: source

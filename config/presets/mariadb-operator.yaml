@@ -32,7 +32,13 @@ parts:
     promotedBy: [mariadb-operator]
     spread: {field: spec.topologySpreadConstraints}
     replicas: spec.replicas
-    budget: {setting: {field: spec.podDisruptionBudget, value: {maxUnavailable: 1}}}
+    budget:
+      setting:
+        field: spec.podDisruptionBudget
+        value: {maxUnavailable: 1}
+        note: >-
+          remove minAvailable there, and then delete the old PodDisruptionBudget, which the operator
+          never updates
     replace:
       by: source
       source: mariadb-operator/mariadb-operator, docs/replication.md, "Replica recovery"

@@ -49,7 +49,7 @@ parts:
     replicas: spec.replicas
 scheduler:
   fields: [spec.template.spec.schedulerName]
-  note: in the StatefulSet of the second part; a Tenant has no such field
+  note: in the StatefulSet of the second part; a Tenant has scheduler.name, beside its spec
 defaultPlacement: none
 customResource: {group: minio.min.io, kind: Tenant, size: "spec.pools[].servers"}
 verified:

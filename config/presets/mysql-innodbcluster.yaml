@@ -20,12 +20,12 @@ parts:
     Group Replication (at most 9 members) needs a majority. Read replicas do not belong to the
     group.
   remedy:
-    spread: {field: spec.podSpec.topologySpreadConstraints}
     replicas: spec.instances
     resizes: true
 scheduler:
   field: spec.podSpec.schedulerName
-  note: podSpec is free-form and merged into the pod template; read replicas have their own podSpec
+  onlyNew: true
+  note: the operator reads podSpec when it creates the StatefulSet; read replicas have their own
 defaultPlacement: none
 customResource:
   group: mysql.oracle.com

@@ -34,6 +34,7 @@ parts:
       field: "spec.replsets[].affinity.antiAffinityTopologyKey"
       value: kubernetes.io/hostname
     spread: {field: "spec.replsets[].topologySpreadConstraints"}
+    antiAffinity: "spec.replsets[].affinity.advanced.podAntiAffinity"
     replicas: "spec.replsets[].size"
     resizes: true
     budget:
@@ -49,6 +50,9 @@ parts:
       app.kubernetes.io/component=arbiter:
         spread: {field: "spec.replsets[].arbiter.affinity.advanced.podAntiAffinity"}
         replicas: "spec.replsets[].arbiter.size"
+      app.kubernetes.io/component=hidden:
+        spread: {field: "spec.replsets[].hidden.affinity.advanced.podAntiAffinity"}
+        replicas: "spec.replsets[].hidden.size"
 - name: config
   match:
     matchLabels:
@@ -70,6 +74,7 @@ parts:
       field: spec.sharding.configsvrReplSet.affinity.antiAffinityTopologyKey
       value: kubernetes.io/hostname
     spread: {field: spec.sharding.configsvrReplSet.topologySpreadConstraints}
+    antiAffinity: spec.sharding.configsvrReplSet.affinity.advanced.podAntiAffinity
     replicas: spec.sharding.configsvrReplSet.size
     resizes: true
     budget:

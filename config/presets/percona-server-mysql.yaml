@@ -24,6 +24,7 @@ parts:
     schedulerName: spec.mysql.schedulerName
     ownHosts: {field: spec.mysql.affinity.antiAffinityTopologyKey, value: kubernetes.io/hostname}
     spread: {field: spec.mysql.topologySpreadConstraints}
+    antiAffinity: spec.mysql.affinity.advanced.podAntiAffinity
     replicas: spec.mysql.size
 - name: orchestrator
   match:
@@ -48,6 +49,7 @@ parts:
       field: spec.orchestrator.affinity.antiAffinityTopologyKey
       value: kubernetes.io/hostname
     spread: {field: spec.orchestrator.topologySpreadConstraints}
+    antiAffinity: spec.orchestrator.affinity.advanced.podAntiAffinity
     replicas: spec.orchestrator.size
 scheduler:
   fields:

@@ -22,6 +22,7 @@ parts:
     schedulerName: spec.pxc.schedulerName
     ownHosts: {field: spec.pxc.affinity.antiAffinityTopologyKey, value: kubernetes.io/hostname}
     spread: {field: spec.pxc.topologySpreadConstraints}
+    antiAffinity: spec.pxc.affinity.advanced.podAntiAffinity
     replicas: spec.pxc.size
     resizes: true
     budget:

@@ -17,6 +17,7 @@ parts:
     collection.
   remedy:
     spread: {field: topologySpreadConstraints}
+    antiAffinity: affinity.podAntiAffinity
     replicas: replicaCount
 scheduler: {none: true, note: paths are values of the chart}
 defaultPlacement: none

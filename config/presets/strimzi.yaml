@@ -23,6 +23,14 @@ parts:
     spread: {field: spec.template.pod.topologySpreadConstraints}
     antiAffinity: spec.template.pod.affinity.podAntiAffinity
     replicas: spec.replicas
+    inherited:
+      unless: spec.template.pod
+      from:
+        object: {group: kafka.strimzi.io, kind: Kafka}
+        schedulerName: spec.kafka.template.pod.schedulerName
+        spread: {field: spec.kafka.template.pod.topologySpreadConstraints}
+        antiAffinity: spec.kafka.template.pod.affinity.podAntiAffinity
+        replicas: spec.kafka.replicas
     budget:
       writtenBack: true
       bypassedBy: {app: strimzi-drain-cleaner}
@@ -72,6 +80,14 @@ parts:
     spread: {field: spec.template.pod.topologySpreadConstraints}
     antiAffinity: spec.template.pod.affinity.podAntiAffinity
     replicas: spec.replicas
+    inherited:
+      unless: spec.template.pod
+      from:
+        object: {group: kafka.strimzi.io, kind: Kafka}
+        schedulerName: spec.kafka.template.pod.schedulerName
+        spread: {field: spec.kafka.template.pod.topologySpreadConstraints}
+        antiAffinity: spec.kafka.template.pod.affinity.podAntiAffinity
+        replicas: spec.kafka.replicas
     budget:
       writtenBack: true
       bypassedBy: {app: strimzi-drain-cleaner}
@@ -118,7 +134,9 @@ parts:
       how: set spec.zookeeper.template.podDisruptionBudget.maxUnavailable to 1 in the Kafka resource
 scheduler:
   fields: [spec.template.pod.schedulerName, spec.kafka.template.pod.schedulerName]
-  note: the first in KafkaNodePool, the second in Kafka; StrimziPodSets own the pods
+  note: >-
+    the second in the Kafka. Set the first only in a KafkaNodePool that has a pod template, because
+    that replaces the Kafka's
 defaultPlacement: none; with rack awareness a required node affinity that the rack label exists
 customResource:
   group: kafka.strimzi.io

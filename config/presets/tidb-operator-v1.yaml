@@ -19,7 +19,9 @@ parts:
   why: The placement drivers are an etcd cluster, which needs a majority.
   remedy:
     schedulerName: spec.pd.schedulerName
-    spread: {field: spec.pd.affinity.podAntiAffinity}
+    spread:
+      field: spec.pd.affinity.podAntiAffinity
+      note: a new affinity replaces spec.affinity, so copy that into it
     replicas: spec.pd.replicas
     resizes: true
 - name: tikv
@@ -44,7 +46,9 @@ parts:
     hold it, so it could be any two.
   remedy:
     schedulerName: spec.tikv.schedulerName
-    spread: {field: spec.tikv.affinity.podAntiAffinity}
+    spread:
+      field: spec.tikv.affinity.podAntiAffinity
+      note: a new affinity replaces spec.affinity, so copy that into it
     replicas: spec.tikv.replicas
     resizes: true
 scheduler:

@@ -24,13 +24,19 @@ parts:
     Patroni keeps its leader lock in the Kubernetes API, and replication is asynchronous by
     default. So any instance can lead.
   remedy:
+    spread:
+      field: spec.topologySpreadConstraints
+      note: an operator before version 2.0 ignores this field
     replicas: spec.numberOfInstances
     resizes: true
     budget:
       writtenBack: true
       movesPrimary: true
+      restartsSingle: true
       how: >-
         set pdb_master_label_selector: false in the configuration of the operator
+      howIfSingle: >-
+        set enable_pod_disruption_budget: false in the configuration of the operator
     replace:
       by: recorded
       source: zalando/postgres-operator, docs/user.md, "Increase volume size"

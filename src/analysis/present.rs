@@ -32,7 +32,10 @@ impl Present {
             let name = group.key.to_string();
             match group.serves() {
                 Serves::No(_) => _ = present.down.insert(name),
-                Serves::Unknown(gap) => _ = present.unknown.insert(name, gap.to_string()),
+                Serves::Unknown(gap) => {
+                    let text = gap.with_files(view.snapshot(), &group.key, &group.pods);
+                    present.unknown.insert(name, text);
+                }
                 Serves::Yes => {}
             }
         }

@@ -149,6 +149,8 @@ impl<'a> Line<'a> {
             None => self.command_at > 0 || word.exists(),
             Some("experiment" | "file") => true,
             Some(_) if !word.exists() => false,
+            // The name of a node has no slash.
+            Some("nodes") if word.components().count() > 1 => true,
             // In a repository of manifests, `shop/orders` can be both a database and a folder.
             Some(_) => {
                 let has_file = self.operands.iter().any(|(_, other)| looks_like_path(other));

@@ -87,29 +87,26 @@ pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode>
     let accepted: Vec<String> = named.keys().cloned().collect();
     let selection = args.selector.and(database);
     let mut lacks_policies = false;
-    let mut audited = ask_selected(
-        &args.scope,
-        args.scope.read_for(selection)?,
-        selection,
-        named,
-        |question, _| {
-            let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
-            let mut report = report.context("--if-lost")?;
-            let snapshot = question.view.snapshot();
-            if lacks_nodes(&snapshot.forbidden) {
-                withhold_advice(&mut report, "get the right to list nodes");
-            } else if snapshot.gaps.lacks_nodes {
-                withhold_advice(&mut report, "add the nodes to the dump");
-            }
-            let mut kinds = snapshot.forbidden.iter();
-            lacks_policies = kinds.any(|kind| kind.ends_with("placementpolicies.quorate.dev"));
-            let map = map(question);
-            if args.fail_on.contains(&Gate::Fragile) {
-                add_fragile(question, &map, &mut report);
-            }
-            Ok(Audited { report, map })
-        },
-    )?;
+    let cluster = args.scope.read_for(selection)?;
+    let guesses_zones = args.scope.guesses_zones(&cluster.objects.gaps);
+    let gates = if args.fail_on.is_empty() { &[Gate::Risk] } else { args.fail_on.as_slice() };
+    let mut audited = ask_selected(&args.scope, cluster, selection, named, |question, _| {
+        let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
+        let mut report = report.context("--if-lost")?;
+        let snapshot = question.view.snapshot();
+        if lacks_nodes(&snapshot.forbidden) {
+            withhold_advice(&mut report, "get the right to list nodes");
+        } else if snapshot.gaps.lacks_nodes {
+            withhold_advice(&mut report, "add the nodes to the dump");
+        }
+        let mut kinds = snapshot.forbidden.iter();
+        lacks_policies = kinds.any(|kind| kind.ends_with("placementpolicies.quorate.dev"));
+        let map = map(question);
+        if args.fail_on.contains(&Gate::Fragile) {
+            add_fragile(question, &map, &mut report);
+        }
+        Ok(Audited { report, map })
+    })?;
     audited.report.connect(&args.scope.invocation().connection());
     let Audited { map, report } = &audited;
     let is_known = |name: &String| {
@@ -142,11 +139,10 @@ pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode>
                 screen: &screen(),
                 is_verbose: args.verbose,
             };
-            print(&overview.text())?;
+            print(&overview.text_folding(guesses_zones.then_some(gates)))?;
         }
     }
 
-    let gates = if args.fail_on.is_empty() { &[Gate::Risk] } else { args.fail_on.as_slice() };
     let fails =
         report.findings.iter().any(|finding| gates.iter().any(|gate| gate.fails(report, finding)));
     // Without --fail-on, the command is also for people with few rights.

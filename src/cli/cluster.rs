@@ -11,7 +11,7 @@ mod warnings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Arguments;
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use anyhow::{Context, bail, ensure};
@@ -20,6 +20,7 @@ use serde_json::json;
 
 #[cfg(feature = "kubernetes")]
 use self::connection::ConnectionArgs;
+use self::files::Placing;
 use self::manifests::ManifestArgs;
 pub(super) use self::manifests::has_kubeconfig;
 use super::config_file::{ConfigFile, settings_of};
@@ -56,8 +57,6 @@ const DUMPED: &str = "nodes,pods,namespaces,statefulsets,replicasets,pdb,pv,pvc,
 const NODES: &str = "nodes";
 /// Stands for the nodes that a user cannot see, and that have none of the visible pods.
 const OTHER_HOSTS: &str = "other";
-
-const NO_MANIFESTS: &str = "--example-zones: expected manifests, and no dump or experiment";
 
 /// How many dumps a message names.
 const DUMPS_SHOWN_MAX: usize = 3;
@@ -184,8 +183,8 @@ impl ScopeArgs {
         if self.manifests.path().is_some() {
             return self.read();
         }
-        let cluster = self.cluster.read_with(None, false, self.infrastructure.as_deref(), None)?;
-        self.check_example_zones(&cluster)?;
+        let cluster = self.cluster.read_with(None, false, self.placing())?;
+        self.check_example_flag(cluster.has_example_nodes())?;
         if cluster.objects.nodes.is_empty() && !lacks_nodes(&cluster.forbidden) {
             bail!("{} has no nodes", self.source());
         }
@@ -249,18 +248,16 @@ impl ScopeArgs {
         let declared = self.infrastructure.as_deref();
         let namespace = self.namespace.as_deref();
         let path = self.manifests.path();
-        let has_files = path.is_some() || self.cluster.has_snapshot();
-        ensure!(has_files || !self.manifests.wants_example_zones(), NO_MANIFESTS);
+        self.check_example_flag(path.is_some() || self.cluster.has_snapshot())?;
         let read = || {
-            let more = path.filter(|path| !is_experiment(path));
-            let mut cluster = self.cluster.read_with(namespace, with_events, declared, more)?;
+            let mut cluster = self.cluster.read_with(namespace, with_events, self.placing())?;
             self.cluster.ask(&mut cluster, namespace, selection)?;
             Ok(cluster)
         };
 
         let is_named = !self.cluster.flags().is_empty();
         let of_files = self.cluster.has_snapshot().then(read).transpose()?;
-        of_files.iter().try_for_each(|cluster| self.check_example_zones(cluster))?;
+        of_files.iter().try_for_each(|it| self.check_example_flag(it.has_example_nodes()))?;
         let mut cluster = match (of_files, path) {
             (Some(cluster), _) if !cluster.rendered.is_empty() => cluster,
             (files, Some(path)) => {
@@ -276,12 +273,25 @@ impl ScopeArgs {
         Ok(cluster)
     }
 
-    fn check_example_zones(&self, of_files: &Cluster) -> anyhow::Result<()> {
-        ensure!(
-            of_files.has_example_nodes() || !self.manifests.wants_example_zones(),
-            NO_MANIFESTS
-        );
-        Ok(())
+    fn placing(&self) -> Placing<'_> {
+        Placing {
+            infrastructure: self.infrastructure.as_deref(),
+            more: self.manifests.path().filter(|path| !is_experiment(path)),
+            lacks_zones: !self.manifests.has_zones(),
+        }
+    }
+
+    fn check_example_flag(&self, has_manifests: bool) -> anyhow::Result<()> {
+        match self.manifests.example_flag().filter(|_| !has_manifests) {
+            Some(flag) => bail!("{flag}: expected manifests, and no dump or experiment"),
+            None => Ok(()),
+        }
+    }
+
+    /// Whether nothing shows that the cluster for these manifests has zones.
+    pub(super) fn guesses_zones(&self, gaps: &InputGaps) -> bool {
+        let asks = self.manifests.example_flag().is_some() || self.infrastructure.is_some();
+        gaps.has_example_nodes && !gaps.names_zones && !asks
     }
 
     /// Where the databases come from, in a few words.
@@ -319,13 +329,13 @@ impl ScopeArgs {
     pub fn invocation(&self) -> Invocation {
         let mut flags = self.cluster.flags();
         let declared = self.infrastructure.iter();
-        let mut own = self.manifests.flags();
+        let own = self.manifests.flags();
+        // With a kubeconfig, --manifests alone would place the pods on the current cluster.
         if let ([path], None) = (&*self.cluster.snapshot, self.manifests.path())
             && self.cluster.has_only_manifests.get().is_some()
+            && !(own.is_empty() && has_kubeconfig())
         {
             flags = flag("--manifests", path.display()).into();
-            // Without this flag, the command would place the pods on the current cluster.
-            own.extend((own.is_empty() && has_kubeconfig()).then(|| "--example-zones".to_owned()));
         }
         flags.extend(own);
         flags.extend(declared.flat_map(|file| flag("--infrastructure", file.display())));
@@ -371,22 +381,19 @@ impl ClusterArgs {
 
     /// `namespace` is the one to read if the user may not read all.
     pub fn read(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
-        self.read_with(namespace, with_events, None, None).inspect(|it| warn_of(&it.notes))
+        self.read_with(namespace, with_events, Placing::default()).inspect(|it| warn_of(&it.notes))
     }
 
-    /// The pods of an experiment are placed in these declared failure domains. If the files are
-    /// manifests, then `more` is read with them.
     fn read_with(
         &self,
         namespace: Option<&str>,
         with_events: bool,
-        infrastructure: Option<&Path>,
-        more: Option<&Path>,
+        placing: Placing<'_>,
     ) -> anyhow::Result<Cluster> {
         let cluster = match self.snapshot.as_slice() {
             [] if self.demo => Cluster::new(demo::cluster()?, Vec::new()),
             [] => self.list(namespace, with_events)?,
-            paths => files::read(paths, more, namespace, infrastructure)?,
+            paths => files::read(paths, namespace, placing)?,
         };
         if !cluster.rendered.is_empty() {
             _ = self.has_only_manifests.set(());

@@ -13,7 +13,7 @@ use super::{FOUND, Format, print, print_json, print_yaml, selection};
 use crate::analysis::audit::{AuditQuestion, Finding, Operation, audit_for};
 use crate::placement::FailureDomains;
 use crate::placement::map::Map;
-use crate::report::{Fix, fixes_outline, fixes_text};
+use crate::report::{Fix, fixes_outline, fixes_text, zones_text};
 
 /// The name of the JSON schema.
 const SCHEMA: &str = "quorate.dev/fix/v2";
@@ -54,6 +54,7 @@ struct CheckedFix<'a> {
 
 pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
     let cluster = args.scope.read_for(Selection::named(&args.database))?;
+    let folds_zones = args.scope.guesses_zones(&cluster.objects.gaps);
     let (database, mut findings) = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
         let snapshot = question.view.snapshot();
         require_nodes(&snapshot.forbidden, &snapshot.gaps)?;
@@ -80,7 +81,10 @@ pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
             print(&screen().wrap("", &text))?;
         }
         Format::Text => {
-            let changes = answer.changes.iter().map(|change| Fix {
+            let (folded, changes): (Vec<_>, Vec<_>) = (answer.changes.iter())
+                .partition(|change| folds_zones && change.finding.is_of_example_zones);
+            let folded = Vec::from_iter(folded.iter().map(|change| change.finding));
+            let changes = changes.iter().map(|change| Fix {
                 finding: change.finding,
                 patch: &change.patch,
                 is_accepted: change.accepted,
@@ -91,10 +95,12 @@ pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
             let name = &*database.name;
             let namespace = args.scope.namespace.iter().flat_map(|name| ["--namespace", name]);
             let scope: Vec<&str> = std::iter::once(name).chain(namespace).collect();
-            print(&match args.commands {
+            let text = match args.commands {
+                _ if changes.is_empty() && !folded.is_empty() => String::new(),
                 true => fixes_text(name, &changes, &invocation, &screen()),
                 false => fixes_outline(name, &scope, &changes, &invocation, &screen()),
-            })?;
+            };
+            print((text + &zones_text(&folded, false, &screen())).trim_start())?;
         }
     }
     let is_rejected = answer.changes.iter().any(|change| change.accepted == Some(false));

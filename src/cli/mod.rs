@@ -113,6 +113,7 @@ enum Command {
     /// configuration or policies as arguments, checks these files.
     #[command(mut_arg("manifests", |flag| flag.hide(true)))]
     #[command(mut_arg("example_zones", |flag| flag.hide(true)))]
+    #[command(mut_arg("example_hosts", |flag| flag.hide(true)))]
     Check(check::CheckArgs),
     /// Writes all that these commands read from a cluster, without secrets, for --snapshot.
     Dump(dump::DumpArgs),

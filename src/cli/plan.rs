@@ -50,6 +50,9 @@ pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         progress::phase("Planning moves");
         #[cfg_attr(not(feature = "kubernetes"), expect(unused_variables))]
         let (mut plan, moves) = plan_and_moves(question, &mut copy, args.spread_primaries);
+        if objects.gaps.has_example_nodes {
+            plan.drop_commands();
+        }
         plan.connect(&args.scope.invocation().connection());
         show(args, &plan, question, &copy.view())?;
 

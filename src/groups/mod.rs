@@ -59,8 +59,8 @@ pub use preset::{
 pub(crate) use presets::Presets;
 pub use presets::{built_in, built_in_catalogue, file};
 pub use remedy::{
-    CaughtUp, HostSwitch, OwnedBudget, PLACEHOLDERS, PresetRemedy, RemedyObject, Replacement,
-    Setting,
+    CaughtUp, HostSwitch, Inherited, OwnedBudget, PLACEHOLDERS, PresetRemedy, RemedyObject,
+    Replacement, Setting,
 };
 pub(crate) use remedy::{MemberSelector, PREFERRED, REQUIRED, ReplaceAction};
 pub use restart::Restart;

@@ -74,10 +74,24 @@ pub struct PresetRemedy {
     /// Advice for these suggests `kubectl edit` instead of a patch.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub edit: Vec<Str>,
+    /// The object from which `object` takes its pod template unless it has one of its own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inherited: Option<Box<Inherited>>,
     /// Remedies that replace this one for members with a certain label, given as `KEY` or
     /// `KEY=VALUE`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub labelled: BTreeMap<Str, PresetRemedy>,
+}
+
+/// A pod template that an object takes from another one.
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Inherited {
+    /// The field with the object's own template.
+    pub unless: Str,
+    /// The other object, and its fields.
+    pub from: PresetRemedy,
 }
 
 /// An object that a user edits.
@@ -146,6 +160,9 @@ pub struct OwnedBudget {
     /// It does not wait if a member is pending.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub awaits_replicas: bool,
+    /// Whether the operator restarts the only member on another node once its node is cordoned.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub restarts_single: bool,
     /// Whether the operator, after the first eviction, allows evictions only from the same rack.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub releases_rack: bool,
@@ -159,6 +176,9 @@ pub struct OwnedBudget {
     /// A text that explains how to remove or relax the budget, if no field of the object does that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub how: Option<Str>,
+    /// Replaces `how` if a part of the database has only one member.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub how_if_single: Option<Str>,
 }
 
 /// The procedure that gives a member a new, empty volume on another node.
@@ -282,7 +302,8 @@ impl PresetRemedy {
     /// Validates the remedy. Returns the first invalid value and a text that says what is expected,
     /// or None if the remedy is valid.
     pub(super) fn fault(&self) -> Option<(Str, &'static str)> {
-        if let Some(fault) = self.labelled.values().find_map(Self::fault) {
+        let inherited = self.inherited.iter().map(|inherited| &inherited.from);
+        if let Some(fault) = self.labelled.values().chain(inherited).find_map(Self::fault) {
             return Some(fault);
         }
         let bad = |field: &&Str| field.split('.').any(|step| step.is_empty() || step == "[]");

@@ -164,7 +164,11 @@ fn every_field_of_a_remedy_exists_in_a_released_version_of_the_operator() {
     }
     for preset in built_in().unwrap() {
         let of_parts = preset.parts.iter().map(|part| &part.remedy);
-        for remedy in of_parts.flat_map(|one| std::iter::once(one).chain(one.labelled.values())) {
+        let all = of_parts.flat_map(|one| {
+            let inherited = one.inherited.iter().map(|inherited| &inherited.from);
+            std::iter::once(one).chain(one.labelled.values()).chain(inherited)
+        });
+        for remedy in all {
             let custom = preset.custom_resource.as_ref().map(|own| (&own.group, &own.kind));
             let object = remedy.object.as_ref().map(|own| (&own.group, &own.kind)).or(custom);
             // Charts and StatefulSets have no CRD to check the fields against.

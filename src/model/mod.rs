@@ -9,6 +9,7 @@ mod labels;
 mod listed;
 mod names;
 mod node_selector;
+mod place;
 mod plain;
 mod quantity;
 mod resources;
@@ -33,6 +34,7 @@ pub use node_selector::{
     NODE_NAME_FIELD, NodeSelector, NodeSelectorError, NodeSelectorRequirement, NodeSelectorTerm,
     NodeTerms, PreferredSchedulingTerm, PreferredTerms,
 };
+pub use place::Place;
 pub(crate) use plain::{odd_space_note, yaml_problem_in};
 pub use plain::{plain, quoted, yaml_problem};
 #[doc(hidden)] // Its name in the first release.

@@ -403,10 +403,12 @@ fn implied_kind(path: &Path) -> Option<Kind> {
 }
 
 mod autoscalers;
+mod definitions;
 mod files;
 mod long_list;
 mod manifests;
 mod overlays;
+mod releases;
 mod sources;
 #[cfg(test)]
 mod tests;

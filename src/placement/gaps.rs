@@ -8,11 +8,13 @@ use super::health::Health;
 use super::promoters::REPLACED_AFTER;
 use crate::api::OwnerReference;
 use crate::groups::{Definition, GroupKey, Mode, Origin, Primary, ResourceKind};
-use crate::model::{PodKey, Str, all_of};
-use crate::snapshot::{Group, Member, NodeIndex, PodInfo, View};
+use crate::model::{Place, PodKey, Str, all_of};
+use crate::snapshot::{Group, Member, NodeIndex, PodInfo, Snapshot, View};
 
 /// How many names a sentence lists before it only counts the rest.
 const NAMES_MAX: usize = 4;
+/// Two copies are the usual case, and each path can fill a line.
+const PLACES_MAX: usize = 2;
 
 /// The kinds that can change the members, the size or the rule of any database.
 const DEFINING_KINDS: [&str; 4] = [
@@ -97,7 +99,8 @@ impl Gap {
         let mut gaps = Vec::new();
         let lacks_all = view.snapshot().gaps.lacks_nodes;
         gaps.extend(nodes_where(&|node| lacks_all || !present.contains(node)).map(Self::Nodes));
-        gaps.extend(is_overlaid(view, key, group).then_some(Self::Overlay));
+        let is_overlaid = !changed_by(view.snapshot(), key, group).is_empty();
+        gaps.extend(is_overlaid.then_some(Self::Overlay));
         gaps.extend(immediate_class(view, group).map(Self::Provisioner));
         for (level, _) in levels {
             let nodes = nodes_where(&|node| present.contains(node) && level.domain(node).is_none());
@@ -210,28 +213,35 @@ pub(super) fn lacks_example_node(view: &View<'_>, group: &Group) -> bool {
     view.snapshot().gaps.has_example_nodes && !group.waiting.is_empty()
 }
 
-/// Whether the manifests can have other members than those that were read.
-fn is_overlaid(view: &View<'_>, key: &GroupKey, group: &Group) -> bool {
-    let snapshot = view.snapshot();
-    let has = |kind: &str, name: &str| {
-        let mut overlaid = snapshot.gaps.overlaid.iter();
-        // Objects without a namespace can get any.
-        let is_here = |namespace: &Str| *namespace == key.namespace || *namespace == "default";
-        overlaid.any(|it| it[0] == kind && is_here(&it[1]) && it[2] == name)
-    };
-    let database = PodKey::new(key.namespace.clone(), key.cluster.clone());
-    let is_of_overlaid = |pod: &PodInfo| {
-        snapshot.groups().owners(pod).iter().any(|owner| has(&owner.kind, &owner.name))
-            || pod.deployment().is_some_and(|name| has("Deployment", name))
-    };
+/// The patches, variables and copies by which the manifests can have other members than those that
+/// were read.
+pub(crate) fn changed_by(snapshot: &Snapshot, key: &GroupKey, group: &Group) -> Vec<Place> {
+    if snapshot.gaps.overlaid.is_empty() {
+        return Vec::new();
+    }
+    let owners = group.pods().flat_map(|pod| snapshot.groups().owners(pod));
+    let deployments = group.pods().filter_map(|pod| Some(("Deployment", pod.deployment()?)));
     // The pods of a Kafka belong to its node pools.
-    !snapshot.gaps.overlaid.is_empty()
-        && (group.pods().any(|pod| is_of_overlaid(pod))
-            || snapshot
-                .groups()
-                .custom_resources(&database)
-                .iter()
-                .any(|it| has(&it.kind, &key.cluster)))
+    let database = PodKey::new(key.namespace.clone(), key.cluster.clone());
+    let named = snapshot.groups().custom_resources(&database).iter();
+    let objects = (owners.map(|it| (&*it.kind, &*it.name)).chain(deployments))
+        .chain(named.map(|it| (&*it.kind, &*key.cluster)));
+    let all =
+        objects.filter_map(|(kind, name)| snapshot.gaps.overlay_of(kind, &key.namespace, name));
+    let causes: BTreeSet<&Place> = all.flat_map(|it| &it.causes).collect();
+    causes.into_iter().cloned().collect()
+}
+
+impl Gap {
+    /// Its text, with the files that cause it.
+    pub(crate) fn with_files(&self, snapshot: &Snapshot, key: &GroupKey, group: &Group) -> String {
+        match self {
+            Self::Overlay => {
+                format!("{self} ({})", all_of(changed_by(snapshot, key, group), PLACES_MAX))
+            }
+            _ => self.to_string(),
+        }
+    }
 }
 
 /// The class of a new volume that is created before its member has a node.

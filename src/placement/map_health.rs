@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::map::{Database, Map};
 use super::stops::Findings;
-use super::{ClusterStanding, DownReason, FailureDomains, Gap, GroupStanding, Rating, Serves};
+use super::{ClusterStanding, DownReason, FailureDomains, GroupStanding, Rating, Serves};
 use crate::groups::Outage;
 use crate::model::Str;
 use crate::snapshot::View;
@@ -179,7 +179,11 @@ impl DatabaseHealth {
                 .lost_voters()
                 .map(|member| member.pod.key.name.clone())
                 .collect(),
-            unknown: group.gaps.iter().map(Gap::to_string).collect(),
+            unknown: group
+                .gaps
+                .iter()
+                .map(|gap| gap.with_files(view.snapshot(), &group.key, &group.pods))
+                .collect(),
             outage: group.definition.terms.outage,
             depends_on: group.dependencies.iter().map(|other| other.key.to_string()).collect(),
         }

@@ -31,8 +31,9 @@ fn examples(map: &Map, health: &MapHealth) -> Option<String> {
     let has_default = health.has_default_namespace
         || map.databases.iter().any(|database| database.namespace == "default");
     let more = if has_default { " An unknown namespace is shown as default." } else { "" };
+    let places = if map.levels.is_empty() { "hosts" } else { "zones and hosts" };
     (health.has_example_nodes && !map.databases.is_empty())
-        .then(|| format!("The zones and hosts are examples.{more}"))
+        .then(|| format!("The {places} are examples.{more}"))
 }
 
 /// A line for each thing that is not known. `gaps` has pairs of a database and such a thing.

@@ -1,6 +1,7 @@
 //! The text of `quorate fix`: what is wrong, the changes, and what the API server says about them.
 
 use super::invocation::Invocation;
+use super::places::places_text;
 use super::screen::{Screen, Tone};
 use super::steps::StepsText;
 use crate::analysis::audit::{Finding, Operation};
@@ -79,6 +80,7 @@ impl Fix<'_> {
         let severity = format!("{:?}", finding.severity);
         let group = finding.group.as_deref().unwrap_or_default();
         let mut text = screen.wrap("", &format!("{severity}: {group}: {}.", finding.text));
+        text += &places_text(finding, usize::MAX);
         let mut steps = finding.remedy.clone().with_patch(self.patch).steps;
         let patch = steps
             .iter()

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::caveats::{caveats, gaps_text};
 use super::grid::{grid, worst_first};
-use super::headline::{headline_now, opening, within, word};
+use super::headline::{headline_now, opening, within};
 use super::invocation::Invocation;
+use super::places::{PLACES_SHOWN_MAX, places_text, zones_text};
 use super::screen::{Screen, Tone};
 use super::steps::StepsText;
 use crate::analysis::audit::{
-    AuditReport, Finding, FindingKind, IfLost, LostGroup, Severity, Spread, Unknown,
+    AuditReport, Finding, FindingKind, Gate, IfLost, LostGroup, Severity, Unknown,
 };
 use crate::groups::Outage;
 use crate::model::{Str, all_of, counted};
@@ -38,6 +39,12 @@ pub struct Overview<'a> {
 
 impl Overview<'_> {
     pub fn text(&self) -> String {
+        self.text_folding(None)
+    }
+
+    /// If `zones` is given, one paragraph stands for the findings about example zones. These gates
+    /// decide about the exit code.
+    pub(crate) fn text_folding(&self, zones: Option<&[Gate]>) -> String {
         let screen = self.screen;
         let headline = screen.wrap("", &headline_now(self.map, &self.report.health));
         let mut text = screen.paint(Tone::Headline, headline.trim_end()) + "\n";
@@ -54,9 +61,15 @@ impl Overview<'_> {
             text += &format!("\n{}", if_lost_text(if_lost, self.map.namespace.as_deref(), screen));
         }
         text += &self.databases();
-        text += &self.guarantees();
         text += &self.guesses();
-        text += &self.findings();
+        text += &self.findings(zones.is_some() && !self.is_verbose);
+        if let Some(gates) = zones {
+            let folded =
+                Vec::from_iter(self.report.findings.iter().filter(|it| it.is_of_example_zones));
+            let fails =
+                folded.iter().any(|it| gates.iter().any(|gate| gate.fails(self.report, it)));
+            text += &zones_text(&folded, fails, screen);
+        }
         text += &self.missing_budgets();
         text += &self.accepted();
         if self.is_verbose {
@@ -75,30 +88,6 @@ impl Overview<'_> {
         let shown = &databases[..shown.min(databases.len())];
         let text = format!("\n{}", grid(self.map, &self.report.health, shown, self.screen));
         text + &self.more(databases.len() - shown.len(), "database")
-    }
-
-    /// What the rules of rendered pods do for each group.
-    fn guarantees(&self) -> String {
-        let clauses = [
-            (Spread::Guaranteed, "the manifests guarantee the spread over"),
-            (Spread::Scheduler, "while there is room, Quorate spreads it over"),
-            (Spread::Allowed, "the manifests do not guarantee the spread over"),
-        ];
-        let groups =
-            self.report.groups.iter().filter(|it| !it.spread.is_empty() && !it.is_overlaid);
-        let lines = groups.map(|group| {
-            let clauses = clauses.iter().filter_map(|(spread, clause)| {
-                let levels = group.spread.iter().filter(|(_, own)| *own == spread);
-                let levels: Vec<String> =
-                    levels.map(|(key, _)| format!("{}s", word(key))).collect();
-                (!levels.is_empty())
-                    .then(|| format!("{clause} {}", all_of(levels, NAMES_SHOWN_MAX)))
-            });
-            let clauses = clauses.collect::<Vec<_>>().join("; ");
-            self.screen.wrap("", &format!("{}: {clauses}.", group.name()))
-        });
-        let text: String = lines.collect();
-        if text.is_empty() { text } else { format!("\n{text}") }
     }
 
     /// What the guessed rules of known engines assume, and what all rules assume about copies.
@@ -139,12 +128,16 @@ impl Overview<'_> {
         let mut findings = self.report.findings.iter().filter(|_| !self.is_verbose);
         let finding = findings.find(|finding| finding.kind == FindingKind::NoBudget);
         finding.map_or_else(String::new, |finding| {
-            format!("\n{}", self.screen.wrap("", &format!("{}.", finding.text)))
+            let text = self.screen.wrap("", &format!("{}.", finding.text));
+            format!("\n{text}{}", places_text(finding, self.places_shown()))
         })
     }
 
-    fn findings(&self) -> String {
-        let is_shown = |finding: &&Finding| self.is_verbose || finding.severity < Severity::Low;
+    fn findings(&self, folds_zones: bool) -> String {
+        let is_shown = |finding: &&Finding| {
+            (self.is_verbose || finding.severity < Severity::Low)
+                && !(folds_zones && finding.is_of_example_zones)
+        };
         let mut findings: Vec<&Finding> = self.report.findings.iter().filter(is_shown).collect();
         let merged = self.merge_single_members(&mut findings);
         findings.extend(&merged);
@@ -189,7 +182,9 @@ impl Overview<'_> {
         );
         let first = *merged.first()?;
         let fix = Step::inspect("see what helps", Command::quorate("fix").operands(&first.group));
-        Some(Finding { text, group: None, remedy: fix.into(), ..first.clone() })
+        let places = merged.iter().flat_map(|it| it.places.clone()).collect();
+        let changed_by = merged.iter().flat_map(|it| it.changed_by.clone()).collect();
+        Some(Finding { text, group: None, remedy: fix.into(), places, changed_by, ..first.clone() })
     }
 
     /// One finding, and one command or sentence that helps.
@@ -220,7 +215,7 @@ impl Overview<'_> {
             _ if remedy.steps.iter().all(is_own) => steps.commands(&remedy.steps),
             _ => steps.remedy(&remedy.steps),
         };
-        text + &help
+        text + &places_text(finding, self.places_shown()) + &help
     }
 
     /// What users have accepted, a line for each database.
@@ -253,6 +248,10 @@ impl Overview<'_> {
             );
         }
         format!("\n{}", self.screen.wrap("", &text))
+    }
+
+    fn places_shown(&self) -> usize {
+        if self.is_verbose { usize::MAX } else { PLACES_SHOWN_MAX }
     }
 
     fn more(&self, count: usize, word: &str) -> String {

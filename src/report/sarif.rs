@@ -6,10 +6,13 @@ use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::analysis::audit::{AuditReport, Finding, FindingKind, Severity};
+use crate::model::Place;
 use crate::steps::url_segment;
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 const VERSION: &str = "2.1.0";
+/// GitHub shows no more locations of a result.
+const RELATED_MAX: usize = 100;
 
 /// What the kinds of findings mean.
 const RULES: [(FindingKind, &str); 14] = [
@@ -80,19 +83,52 @@ fn result(finding: &Finding, fingerprint: &str, source: &str) -> Value {
         text => format!(" To repair it: {text}."),
     };
     let name = finding.group.as_deref().unwrap_or("cluster");
-    json!({
+    let mut first = match finding.places.first() {
+        Some(place) => location(place),
+        None => at(&uri(source), 1),
+    };
+    first["logicalLocations"] = json!([{"fullyQualifiedName": name, "kind": "resource"}]);
+    let mut result = json!({
         "ruleId": finding.kind,
         "level": level,
         "message": {"text": format!("{name}: {}.{remedy}", finding.text)},
-        "locations": [{
-            "physicalLocation": {
-                "artifactLocation": {"uri": uri(source)},
-                "region": {"startLine": 1, "startColumn": 1, "endLine": 1, "endColumn": 1},
-            },
-            "logicalLocations": [{"fullyQualifiedName": name, "kind": "resource"}],
-        }],
+        "locations": [first],
         "partialFingerprints": {"primaryLocationLineHash": fingerprint},
-    })
+    });
+
+    // Code scanning marks only the first location of a result.
+    let others =
+        finding.places.iter().skip(1).map(|place| (place, "It is also about this object."));
+    let patches = finding.changed_by.iter().map(|place| (place, "This may change the database."));
+    let related = others.chain(patches).take(RELATED_MAX).zip(1..).map(|((place, text), id)| {
+        let mut related = location(place);
+        related["id"] = json!(id);
+        related["message"] = json!({"text": text});
+        related
+    });
+    let related: Vec<Value> = related.collect();
+    if !related.is_empty() {
+        result["relatedLocations"] = related.into();
+    }
+    result
+}
+
+/// No tool can open piped input, so it stands at the start of the template that Helm names.
+fn location(place: &Place) -> Value {
+    match &place.source {
+        Some(template) if place.is_piped() => at(&uri(template), 1),
+        _ if place.file.starts_with('/') => {
+            at(&format!("file:///{}", uri(&place.file)), place.line)
+        }
+        _ => at(&uri(&place.file), place.line),
+    }
+}
+
+fn at(uri: &str, line: usize) -> Value {
+    json!({"physicalLocation": {
+        "artifactLocation": {"uri": uri},
+        "region": {"startLine": line, "startColumn": 1, "endLine": line, "endColumn": 1},
+    }})
 }
 
 /// A path or the name of a context as a relative URI reference.

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use super::drain::{doubts_text, steps_text, unknown_budgets_text, unknown_stops, unless};
 use super::headline::opening;
+use super::invocation::Invocation;
+use super::places::list;
 use super::screen::{Screen, Tone};
 use super::steps::sentence;
 use crate::analysis::audit::upgrade::{Ending, Kind, Obstacle, UpgradeReport};
@@ -19,6 +21,7 @@ pub(crate) fn upgrade_text(
     report: &UpgradeReport,
     hint: Option<&str>,
     is_verbose: bool,
+    invocation: &Invocation,
     screen: &Screen,
 ) -> String {
     let most = if is_verbose { usize::MAX } else { SHOWN_MAX };
@@ -41,7 +44,7 @@ pub(crate) fn upgrade_text(
         let nodes = all_of(&first.cordoned, most);
         text += &paragraph(&format!("First uncordon {nodes}, and ask again when all pods run."));
     }
-    text += &obstacles_text(first, &[], most, screen);
+    text += &obstacles_text(first, &[], most, invocation, screen);
     let lists = [
         ("Down while their pods restart", &first.interrupted),
         ("Their members restart empty, because they use an emptyDir", &first.wiped),
@@ -60,7 +63,7 @@ pub(crate) fn upgrade_text(
     }
     if let Some(second) = second {
         text += &paragraph(&verdict(second));
-        text += &obstacles_text(second, &first.obstacles, most, screen);
+        text += &obstacles_text(second, &first.obstacles, most, invocation, screen);
     }
     if first.replace != report.replace {
         text +=
@@ -78,6 +81,7 @@ fn obstacles_text(
     report: &UpgradeReport,
     shown: &[Obstacle],
     most: usize,
+    invocation: &Invocation,
     screen: &Screen,
 ) -> String {
     let paragraph = |text: &str| format!("\n{}", screen.wrap("", text));
@@ -97,8 +101,11 @@ fn obstacles_text(
     let mut text = String::new();
     for obstacle in obstacles.iter().take(most) {
         text += &paragraph(&describe(obstacle, most));
+        text += &list("In", &obstacle.places, most);
         let accepted = acceptance(obstacle).map(|reason| format!("Accepted: {reason}"));
+        let command = obstacle.command.as_ref().filter(|_| accepted.is_none());
         text += &screen.wrap("  ", &accepted.unwrap_or_else(|| sentence(&obstacle.remedy)));
+        text.extend(command.map(|command| format!("  {}\n", invocation.line(command))));
     }
     if obstacles.len() > most {
         text += &paragraph(&format!("--verbose shows {} more.", obstacles.len() - most));

@@ -193,7 +193,7 @@ impl Input {
         self.derive(presets, false)?;
         let Self { objects, notes, .. } = self;
         if lacks_nodes {
-            objects.nodes = example_nodes(objects);
+            objects.nodes = example_nodes(objects, true);
             objects.gaps.has_example_nodes = true;
             notes.defaults.push("three zones of large, empty nodes".to_owned());
         }

@@ -178,6 +178,15 @@ pub(crate) fn by_hand(text: impl Into<String>, steps: &[Step]) -> Step {
     Step { undo, revert, ..Step::new(Action::Manual { hints }, text) }
 }
 
+/// The same steps without the commands that change anything, for objects that may not be what runs.
+pub(crate) fn without_changes(steps: &[Step]) -> Vec<Step> {
+    let without = |step: &Step| match step.action {
+        Action::Inspect => step.clone(),
+        _ => Step::manual(&step.text).briefly(step.brief.clone()),
+    };
+    steps.iter().map(without).collect()
+}
+
 /// The commands of all steps, one line each.
 pub(crate) fn lines(steps: &[Step]) -> Vec<String> {
     steps.iter().flat_map(|step| &step.commands).map(Command::to_string).collect()

@@ -17,14 +17,14 @@ use crate::analysis::replay::Replay;
 use crate::api::autoscaler::runs_program;
 use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, HOST};
 use crate::safety::members_are_up;
-use crate::snapshot::Member;
+use crate::snapshot::{Member, Snapshot};
 use crate::steps::Step;
 
 /// Returns two sets of databases: those without required anti-affinity, and those without a
 /// PodDisruptionBudget. Databases that can lose no member anyway are left out. Both sets are empty
 /// if the cluster has no autoscaler.
 pub(crate) fn unprepared_for_autoscaler(question: &AuditQuestion<'_>) -> [BTreeSet<String>; 2] {
-    if !has_autoscaler(question) {
+    if !is_autoscaled(question) {
         return Default::default();
     }
     let view = question.view;
@@ -57,7 +57,7 @@ pub(super) fn finding<'a>(
     let mut asked =
         groups.iter().filter(|it| it.key.database() == database && can_be_protected(it));
     let (group, member) = asked.find_map(|group| Some((group, without_rule(group)?)))?;
-    let level = replay.domains.level(HOST).filter(|_| has_autoscaler(question))?;
+    let level = replay.domains.level(HOST).filter(|_| is_autoscaled(question))?;
 
     let shares_host = |one: &&Member| others(group, one).any(|other| other.node == one.node);
     let remedy = if let Err(down) = members_are_up(replay.view, group, None, &BTreeSet::new()) {
@@ -84,13 +84,15 @@ pub(super) fn finding<'a>(
     })
 }
 
-fn has_autoscaler(question: &AuditQuestion<'_>) -> bool {
-    let pools = &question.view.snapshot().node_pools;
-    let nodes = question.view.nodes();
-    pools.has_autoscaler()
-        || pools.has_karpenter()
+fn is_autoscaled(question: &AuditQuestion<'_>) -> bool {
+    has_autoscaler(question.view.snapshot()) || question.pods.iter().any(runs_program)
+}
+
+pub(super) fn has_autoscaler(snapshot: &Snapshot) -> bool {
+    let nodes = snapshot.nodes();
+    snapshot.node_pools.has_autoscaler()
+        || snapshot.node_pools.has_karpenter()
         || nodes.present().iter().any(|node| nodes.info(node).is_of_karpenter())
-        || question.pods.iter().any(runs_program)
 }
 
 fn can_be_protected(group: &GroupStanding<'_>) -> bool {

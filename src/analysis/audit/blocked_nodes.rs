@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::manifests::distinct;
 use super::pinned::is_pinned;
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, Remedy, Severity};
@@ -11,7 +12,7 @@ use crate::analysis::controllers::NoSwitchover;
 use crate::analysis::drain::budgets::{AuditedBudget, BudgetIndex};
 use crate::analysis::drain::{Course, Dependents, Drain, Drains, Held, Variation, longhorn};
 use crate::api::PodSpec;
-use crate::model::{Str, counted};
+use crate::model::{Place, Str, counted};
 use crate::placement::{GroupStanding, State};
 use crate::safety::admission::Refusal;
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
@@ -273,16 +274,16 @@ impl DrainObstacle<'_> {
     }
 }
 
-/// Whether a patch, a variable or another file may change the manifest of this pod's owner or
-/// budget. The real number of replicas or the real budget could then differ.
-fn is_overlaid(snapshot: &Snapshot, budgets: &BudgetIndex<'_>, pod: &PodInfo) -> bool {
-    let covering = || budgets.of_pod(&pod.uid).iter().map(|place| budgets.get(*place).object);
-    let mut here = snapshot.gaps.overlaid.iter().filter(|it| it[1] == pod.key.namespace);
-    here.any(|[kind, _, name]| match &**kind {
-        "PodDisruptionBudget" => covering().any(|budget| budget.metadata.name == *name),
-        "Deployment" => pod.deployment().is_some_and(|own| *own == **name),
-        _ => snapshot.groups().owners(pod).iter().any(|it| it.kind == *kind && it.name == *name),
-    })
+/// The patches, variables and copies that may change the owner or a budget of this pod, so that the
+/// real number of replicas or the real budget lets it leave.
+fn changed_by(snapshot: &Snapshot, budgets: &BudgetIndex<'_>, pod: &PodInfo) -> Vec<Place> {
+    let covering = budgets.of_pod(&pod.uid).iter().map(|place| budgets.get(*place).object);
+    let owners = snapshot.groups().owners(pod);
+    let objects = (covering.map(|budget| ("PodDisruptionBudget", &*budget.metadata.name)))
+        .chain(owners.iter().map(|owner| (&*owner.kind, &*owner.name)))
+        .chain(pod.deployment().map(|name| ("Deployment", name)));
+    let all = objects.filter_map(|it| snapshot.gaps.overlay_of(it.0, &pod.key.namespace, it.1));
+    all.filter(|it| !it.always_blocks).flat_map(|it| it.causes.iter().cloned()).collect()
 }
 
 /// Returns the findings about blocked drains. Nodes that the same budgets block share a finding.
@@ -326,7 +327,10 @@ pub(super) fn findings(
             text += &format!(" (namespace {})", pod.key.namespace);
         }
 
-        if first.pods.iter().any(|pod| is_overlaid(remedies.snapshot, budgets, pod)) {
+        let pods = || first.pods.iter().map(|pod| &**pod);
+        let changed_by =
+            distinct(pods().flat_map(|pod| changed_by(remedies.snapshot, budgets, pod)));
+        if !changed_by.is_empty() {
             text += ", unless a patch, a variable or another file changes that";
         }
 
@@ -338,7 +342,11 @@ pub(super) fn findings(
                 .all(|group| group.serves_without(State::Now, &uids).is_yes())
         });
         let most = several.iter().map(|blocked| blocked.pods.len()).max().unwrap_or(0);
+        let covering = pods().flat_map(|pod| budgets.of_pod(&pod.uid));
+        let covering = covering.map(|place| &budgets.get(*place).object.metadata);
         findings.push(Finding {
+            places: remedies.places_of_pods(covering, pods()),
+            changed_by,
             text,
             remedy: first.obstacle.remedy(group, remedies, most, is_safe),
             domains: nodes.cloned().collect(),

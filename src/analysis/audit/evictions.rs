@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::findings::Findings;
+use super::manifests::distinct;
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, Severity};
 use super::{labels, words};
@@ -76,13 +77,19 @@ pub(super) fn add_findings(
         match weakness(budgets, group, findings.remedies().snapshot) {
             Some(Weakness::NoBudget) => bare.push(group),
             Some(Weakness::TooLoose { names, at_once }) => {
-                findings.add(too_loose(group, &names, at_once));
+                let gaps = &findings.remedies().snapshot.gaps;
+                let place =
+                    |name: &Str| gaps.places_of("PodDisruptionBudget", &group.key.namespace, name);
+                let places = names.iter().flat_map(place).cloned().collect();
+                findings.add(Finding { places, ..too_loose(group, &names, at_once) });
             }
             None => {}
         }
     }
     if !bare.is_empty() {
-        findings.add(without_budget(&bare));
+        let places =
+            distinct(bare.iter().flat_map(|group| findings.remedies().places(group, None)));
+        findings.add(Finding { places, ..without_budget(&bare) });
     }
 
     // If the audit focuses on one database, as for `quorate fix`, also add a finding with the step

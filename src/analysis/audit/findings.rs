@@ -78,7 +78,8 @@ impl<'a> Findings<'a> {
     }
 
     /// Returns the findings, the most severe first. Ties are sorted by kind, and then by group.
-    pub(super) fn ranked(mut self) -> Vec<Finding> {
+    pub(super) fn ranked(mut self, groups: &[GroupStanding<'_>]) -> Vec<Finding> {
+        self.remedies.locate(groups, &mut self.found);
         self.found.sort_by(|one, other| {
             let key = |finding: &Finding| (finding.severity, finding.kind);
             key(one).cmp(&key(other)).then_with(|| one.group.cmp(&other.group))
@@ -103,7 +104,8 @@ impl<'a> Findings<'a> {
 
             let is_stopped = stopped.contains(&group.key.database());
             self.found.extend(outages::finding(&self.replay, group, placement, is_stopped));
-            self.found.extend(group.gaps.iter().map(|gap| incomplete::of_group(group, gap)));
+            self.found
+                .extend(group.gaps.iter().map(|gap| incomplete::of_group(self.view, group, gap)));
             self.found.extend(shortfalls::too_few_hosts(group, &self.remedies));
             self.found.extend(shortfalls::untolerant(group, &self.remedies));
             let stops = Stops::of(group, self.domains);
@@ -167,7 +169,11 @@ impl<'a> Findings<'a> {
             let is_ignored = policies.refusal(&key).is_some();
             let severity = if is_ignored { Severity::High } else { Severity::Medium };
             let policy = policy_name(&key);
+            let wide = if key.namespace.is_empty() { "Cluster" } else { "" };
+            let kind = format!("{wide}PlacementPolicy");
+            let gaps = &self.view.snapshot().gaps;
             self.add(Finding {
+                places: gaps.places_of(&kind, &key.namespace, &key.name).to_vec(),
                 text: format!("{policy} does not work as written: {problem}"),
                 remedy: Remedy {
                     field,
@@ -354,7 +360,9 @@ impl<'a> Findings<'a> {
             false => String::new(),
         };
         let severity = Severity::of_failure(&first.level.key);
-        let remedy = self.separation(group, others.last().unwrap_or(first).level);
+        // The widest level mends the others too, but the user may not have an example level.
+        let widest = others.last().filter(|_| !self.view.snapshot().has_example_nodes());
+        let remedy = self.separation(group, widest.unwrap_or(first).level);
         let finding = Finding {
             text: format!(
                 "if {} fails, which {} {} ({}){also}{condition}{}",
@@ -430,7 +438,8 @@ impl<'a> Findings<'a> {
             there_are = "the example has";
         }
         let within = if narrower_hold { "; it survives smaller failures" } else { "" };
-        let remedy = self.remedies.feasible(group, &level.key, level.domains).naming_command();
+        let remedy = self.remedies.feasible(group, &level.key, level.domains);
+        let remedy = self.remedies.naming_command(remedy);
         let finding = Finding {
             text: format!(
                 "if {} fails, and no placement helps: {there_are} only {} for {} ({}){within}",

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::AuditQuestion;
+use super::remedies::Remedies;
 use super::report::{AuditReport, Finding, FindingKind, Severity};
 use crate::placement::map::Map;
 use crate::placement::{ClusterStanding, FailureDomains};
@@ -84,6 +85,7 @@ pub(crate) fn add_fragile(question: &AuditQuestion<'_>, map: &Map, report: &mut 
     let view = question.view;
     let domains = FailureDomains::of(view, question.topology);
     let groups = ClusterStanding::of_namespace(view, &domains, question.namespace).groups;
+    Remedies::new(question.presets, question.pods, view.snapshot()).locate(&groups, &mut findings);
     report.accepted.extend(question.accepted.take(view.snapshot(), &groups, &mut findings));
     for finding in &findings {
         *report.summary.findings.entry(finding.severity).or_default() += 1;

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::incomplete::{LATE_BINDING, RENDER};
+use super::incomplete::{LATE_BINDING, render};
 use super::remedies::{OURS, Remedies};
 use super::report::{Finding, FindingKind, Severity, Spread};
 use super::words;
 use crate::api::{PodSpec, TopologySpreadConstraint};
 use crate::groups::Mode;
 use crate::model::{Selector, Str};
-use crate::placement::{FailureDomains, Gap, GroupStanding, LevelDomains, UnitKind};
+use crate::placement::{FailureDomains, Gap, GroupStanding, LevelDomains, UnitKind, ZONE};
 use crate::plugins::eligibility::eligible_nodes;
 use crate::safety::WITHOUT_SOURCE;
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
@@ -148,15 +148,10 @@ pub(super) fn finding(
     let mut lucky = lucky.filter(|_| !group.is_stateless_guess());
     let is_example = remedies.snapshot.gaps.has_example_nodes;
     let level = &if is_example { lucky.last() } else { lucky.next() }?.key;
-    // With example nodes, skip this finding if the placement is avoidably unsafe at some level,
-    // because the finding about that level gives the same advice.
-    if is_example && group.spread_levels().any(|it| it.quota.feasible && !it.lost_by.is_empty()) {
-        return None;
-    }
     if group.gaps.contains(&Gap::Overlay) {
         return Some(Finding {
             text: format!("the manifests may not guarantee a safe spread: {}", Gap::Overlay),
-            remedy: RENDER.to_owned().into(),
+            remedy: render(&remedies.snapshot.gaps).into(),
             ..Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed)
         });
     }
@@ -168,6 +163,7 @@ pub(super) fn finding(
             words::rule(group),
         ),
         remedy: remedies.require_spread(group, level, spread),
+        is_of_example_zones: is_example && *level == ZONE,
         ..Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed)
     })
 }

@@ -2,21 +2,41 @@
 
 use std::collections::BTreeSet;
 
+use super::manifests::distinct;
 use super::report::{Finding, FindingKind, Severity};
 use crate::api::admission::AdmissionRule;
-use crate::api::decode::{BrokenWorkload, InputGaps};
+use crate::api::decode::{BrokenWorkload, InputGaps, Renderer};
 use crate::groups::suggests_database;
-use crate::model::{Str, all_of};
+use crate::model::{Str, all_of, any_of};
 use crate::placement::{Gap, GroupStanding};
 use crate::snapshot::View;
 
 const CHARTS_NAMED_MAX: usize = 6;
 pub(super) const LATE_BINDING: &str =
     "use a StorageClass with volumeBindingMode WaitForFirstConsumer";
-pub(super) const RENDER: &str =
-    "audit the cluster, or give --manifests the output of helm template or kubectl kustomize";
 
-pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
+/// The advice for files that have to be rendered. It names the tools that they are written for,
+/// because Kustomize alone leaves a HelmRelease as it is.
+pub(super) fn render(gaps: &InputGaps) -> String {
+    let command = |renderer: &Renderer| match renderer {
+        Renderer::Flux => "flux-local build all --enable-helm (or flate build all)",
+        Renderer::ArgoCd => "argocd app manifests",
+        Renderer::Helmfile => "helmfile template",
+        Renderer::Kustomize => "kubectl kustomize --enable-helm",
+        Renderer::Helm => "helm template",
+        Renderer::OpenShift => "oc process",
+    };
+    let mut tools = gaps.renderers.clone();
+    if tools.is_empty() {
+        tools.extend([Renderer::Kustomize, Renderer::Helm]);
+    } else if tools.contains(&Renderer::Flux) {
+        tools.retain(|tool| ![Renderer::Kustomize, Renderer::Helm].contains(tool));
+    }
+    let tools = any_of(tools.iter().map(command), usize::MAX);
+    format!("audit the cluster, or give --manifests the output of {tools}")
+}
+
+pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) -> Finding {
     // Most gaps only mean that the input lacks a fact. `NoPrimary`, `NoOperator` and `DataLocation`
     // are real risks in the cluster, so they get a higher severity.
     let severity = match gap {
@@ -35,7 +55,7 @@ pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
     };
     Finding {
         text: format!("{meaning}: {gap}"),
-        remedy: remedy(gap).into(),
+        remedy: remedy(view, gap).into(),
         ..Finding::about(group, severity, FindingKind::Incomplete)
     }
 }
@@ -50,7 +70,7 @@ pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
     let gap = Gap::Forbidden(kinds.clone());
     (!kinds.is_empty()).then(|| Finding {
         text: format!("the result is incomplete: {gap}"),
-        remedy: remedy(&gap).into(),
+        remedy: remedy(view, &gap).into(),
         ..Finding::about_cluster(Severity::Low, FindingKind::Incomplete)
     })
 }
@@ -72,46 +92,50 @@ pub(super) fn of_drains(skipped: usize) -> Option<Finding> {
 /// Returns findings about the parts of manifests whose pods Quorate cannot derive: custom
 /// resources, templates, invalid workloads and unrendered charts.
 pub(super) fn of_manifests(view: &View<'_>) -> impl Iterator<Item = Finding> {
-    let InputGaps { resources, templates, broken, charts, .. } = &view.snapshot().gaps;
+    let gaps = &view.snapshot().gaps;
+    let InputGaps { resources, templates, broken, charts, places, .. } = gaps;
     let resources = resources.iter().map(|resource| {
         let text = format!("{resource} is not judged, because Quorate cannot derive its pods");
-        (text, "audit the cluster in which it runs")
+        let places = places.get(resource).cloned().unwrap_or_default();
+        (text, "audit the cluster in which it runs".to_owned(), places)
     });
-    let templates = templates.iter().map(|(kind, file)| {
-        (format!("the {kind} in {file} is not judged, because it is a template"), RENDER)
+    let templates = templates.iter().map(|(kind, place)| {
+        let text = format!("the {kind} in {} is not judged, because it is a template", place.file);
+        (text, render(gaps), vec![place.clone()])
     });
-    let broken = broken.iter().map(|BrokenWorkload { name, cause, .. }| {
-        (
-            format!("the {name} is not judged, because it has a mistake: {cause}"),
-            "correct the manifest",
-        )
+    let broken = broken.iter().map(|BrokenWorkload { name, cause, places, .. }| {
+        let text = format!("the {name} is not judged, because it has a mistake: {cause}");
+        (text, "correct the manifest".to_owned(), places.clone())
     });
-    let mut names: Vec<&String> = charts.iter().collect();
-    names.sort_by_key(|name| !suggests_database(name));
-    let charts = (!names.is_empty()).then(|| {
-        let names = all_of(names, CHARTS_NAMED_MAX);
+    let mut charts = Vec::from_iter(charts);
+    charts.sort_by_key(|(name, _)| !suggests_database(name));
+    let charts = (!charts.is_empty()).then(|| {
+        let names = all_of(charts.iter().map(|(name, _)| name), CHARTS_NAMED_MAX);
         (
             format!("charts and applications are not rendered, and may have databases: {names}"),
-            RENDER,
+            render(gaps),
+            distinct(charts.iter().flat_map(|(_, places)| *places).cloned()),
         )
     });
-    resources.chain(templates).chain(broken).chain(charts).map(|(text, remedy)| Finding {
+    resources.chain(templates).chain(broken).chain(charts).map(|(text, remedy, places)| Finding {
         text,
-        remedy: remedy.to_owned().into(),
+        remedy: remedy.into(),
+        places,
         ..Finding::about_cluster(Severity::Medium, FindingKind::Incomplete)
     })
 }
 
 /// Returns a finding for each policy in the input files that cannot be read, wholly or in part.
 pub(super) fn of_policies(view: &View<'_>) -> impl Iterator<Item = Finding> {
-    view.snapshot().gaps.policies.iter().map(|mistake| Finding {
+    view.snapshot().gaps.policies.iter().map(|(mistake, places)| Finding {
+        places: places.clone(),
         text: format!("a policy cannot be read: {mistake}"),
         remedy: "correct the policy".to_owned().into(),
         ..Finding::about_cluster(Severity::High, FindingKind::Policy)
     })
 }
 
-fn remedy(gap: &Gap) -> String {
+fn remedy(view: &View<'_>, gap: &Gap) -> String {
     match gap {
         Gap::Nodes(_) => "if this is a dump, create it again with all nodes".to_owned(),
         Gap::Label { key, .. } => format!("give all nodes the label {key}"),
@@ -146,7 +170,7 @@ fn remedy(gap: &Gap) -> String {
         Gap::ScaledToZero(_) => {
             "scale it up again, or delete the StatefulSet if it is not needed".to_owned()
         }
-        Gap::Overlay => RENDER.to_owned(),
+        Gap::Overlay => render(&view.snapshot().gaps),
         Gap::Provisioner(_) => LATE_BINDING.to_owned(),
         Gap::Release => "check on the database that it has a copy in each zone".to_owned(),
         Gap::Zone(_) => "move the members to node pools that have availability zones".to_owned(),

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::groups::{Definition, MemberSelector};
+use crate::groups::{Applies, Definition, MemberSelector};
 use crate::model::{Labels, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::{Group, Member, PodInfo, Snapshot};
@@ -68,6 +68,11 @@ pub(super) fn for_template(
         let keys: Vec<&Str> =
             definition.cluster.iter().chain(&definition.parts).chain(demanded).collect();
         labels.retain(|key, _| keys.contains(&key));
+    }
+    // Only its role tells the pooler of Crunchy from the instances, and that role never changes.
+    if definition.terms.applies == Applies::BeforeDatabase {
+        let roles = member.pod.labels.iter().filter(|(key, _)| key.ends_with("/role"));
+        labels.extend(roles.map(|(key, value)| (key.clone(), value.clone())));
     }
     // If a part of the database, such as a node pool, is configured in its own object, it has its
     // own pod template. The selector can then use a fixed value for the label that names that

@@ -15,6 +15,7 @@ mod guarantees;
 mod incomplete;
 mod labels;
 mod losses;
+mod manifests;
 mod new_volumes;
 mod objects;
 mod obstacle;
@@ -36,6 +37,7 @@ mod separation;
 mod shortfalls;
 mod sizes;
 mod spot;
+mod templates;
 #[cfg(test)]
 mod tests;
 mod unknown;
@@ -140,7 +142,8 @@ pub(crate) fn audit_for(
             .for_each(|one| findings.add(one));
         reports.push(GroupReport { spread, ..GroupReport::of(view, group) });
     }
-    promoters::findings(&domains, groups).into_iter().for_each(|one| findings.add(one));
+    let of_operators = promoters::findings(&domains, groups, findings.remedies());
+    of_operators.into_iter().for_each(|one| findings.add(one));
     // Do not report piled-up primaries for manifests. Their pods are deliberately placed in the
     // worst way, which itself puts the first members on the same host.
     if view.snapshot().rendered.is_empty() {
@@ -160,7 +163,7 @@ pub(crate) fn audit_for(
     incomplete::of_drains(drains_left_out).into_iter().for_each(|finding| findings.add(finding));
     let of_drains = blocked_nodes::findings(&blocked, &budgets, groups, findings.remedies());
     of_drains.into_iter().for_each(|finding| findings.add(finding));
-    let mut findings = findings.ranked();
+    let mut findings = findings.ranked(groups);
     if view.snapshot().selected.is_some() {
         keep_selected(&mut findings, &reports);
     }
@@ -218,7 +221,7 @@ pub fn findings_about(
 ) -> Vec<Finding> {
     let mut findings = Findings::new(question, domains);
     findings.add_all(groups);
-    let mut found = findings.ranked();
+    let mut found = findings.ranked(groups);
     found.retain(|finding| finding.group.is_some());
     found
 }

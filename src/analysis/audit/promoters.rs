@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use super::remedies::{NAME, Remedies};
 use super::report::{Finding, FindingKind, Severity};
 use super::words;
 use crate::model::Str;
@@ -10,18 +11,26 @@ use crate::placement::{FailureDomains, GroupStanding, Promoter, REPLACED_AFTER};
 
 /// Returns a finding for each operator that these groups need for a failover, and whose working
 /// pods are all in one failure domain. Levels that have only one domain are ignored.
-pub(super) fn findings(domains: &FailureDomains, groups: &[GroupStanding<'_>]) -> Vec<Finding> {
+pub(super) fn findings(
+    domains: &FailureDomains,
+    groups: &[GroupStanding<'_>],
+    remedies: &Remedies<'_>,
+) -> Vec<Finding> {
     let mut served: BTreeMap<&Promoter, Vec<&GroupStanding<'_>>> = BTreeMap::new();
     for (operator, group) in groups.iter().filter_map(|it| Some((it.operator.as_ref()?, it))) {
         served.entry(operator).or_default().push(group);
     }
-    served.iter().filter_map(|(promoter, groups)| finding(promoter, groups, domains)).collect()
+    served
+        .iter()
+        .filter_map(|(promoter, groups)| finding(promoter, groups, domains, remedies))
+        .collect()
 }
 
 fn finding(
     Promoter { name, nodes }: &Promoter,
     groups: &[&GroupStanding<'_>],
     domains: &FailureDomains,
+    remedies: &Remedies<'_>,
 ) -> Option<Finding> {
     // Find the widest domain that has all pods of the operator, because it has the most primaries.
     let (level, domain) =
@@ -36,11 +45,20 @@ fn finding(
         true => (Severity::Low, "a database whose primary moves there".to_owned()),
         false => (Severity::Medium, words::names(&beside)),
     };
+    let view = remedies.snapshot.view();
+    let pods = nodes.iter().flat_map(|node| view.pods_on(*node)).map(|pod| &**pod);
+    let pods = pods.filter(|pod| {
+        [pod.deployment(), pod.labels.get(NAME).map(Str::as_str)].contains(&Some(name))
+    });
+    let place = match remedies.snapshot.has_example_nodes() {
+        true => format!("one {}", words::level(&level.key)).into(),
+        false => words::domain(&level.key, &level.name(domain)),
+    };
     Some(Finding {
+        places: remedies.places_of_pods(std::iter::empty(), pods),
         text: format!(
-            "{} has all pods of the operator {name}: if it fails, the failover of {databases} \
+            "{place} has all pods of the operator {name}: if it fails, the failover of {databases} \
              waits {REPLACED_AFTER}",
-            words::domain(&level.key, &level.name(domain)),
         ),
         remedy: format!("give the operator a second pod, in another {}", words::level(&level.key))
             .into(),

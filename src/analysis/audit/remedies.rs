@@ -13,7 +13,7 @@ use crate::placement::{FailureDomains, GroupStanding, Topology};
 use crate::safety::Grant;
 use crate::snapshot::{Member, PodInfo, Snapshot, View};
 
-const NAME: &str = "app.kubernetes.io/name";
+pub(super) const NAME: &str = "app.kubernetes.io/name";
 
 /// Writes remedies. It holds the presets and the cluster state that they are based on.
 #[derive(Debug)]
@@ -70,7 +70,15 @@ impl<'a> Remedies<'a> {
         let labels = first.map_or(&none, |first| &first.pod.labels);
         let fields = group.definition.remedy.of(labels);
         let preset = self.preset(group);
-        let target = Target::of(self.snapshot, group, preset, fields, first);
+        let target =
+            |fields: &PresetRemedy| Target::of(self.snapshot, group, preset, fields, first);
+        // A Kafka of an older release has its members itself, without a KafkaNodePool.
+        let parent = fields.inherited.as_ref().map(|inherited| &inherited.from);
+        let has_size = |it: &&PresetRemedy| {
+            it.replicas.iter().any(|field| target(it).has_field(self.snapshot, field))
+        };
+        let fields = parent.filter(|it| has_size(it) && !has_size(&fields)).unwrap_or(fields);
+        let target = target(fields);
         let chart = Chart::of(preset, fields, &target, labels);
         GroupObject { fields, target, chart }
     }

@@ -10,11 +10,11 @@ use super::unknown::Unknown;
 use super::words;
 use crate::analysis::drain::Drain;
 use crate::groups::{Mode, Outage, Primary, Rule, Source};
-use crate::model::Str;
+use crate::model::{Place, Str};
 use crate::placement::risk::{Risk, together};
 use crate::placement::{
-    ClusterStanding, DatabaseHealth, Gap, GroupStanding, HOST, LevelDomains, LevelStanding,
-    MapHealth, PrimarySpread, Unit, UnitKind,
+    ClusterStanding, DatabaseHealth, GroupStanding, HOST, LevelDomains, LevelStanding, MapHealth,
+    PrimarySpread, Unit, UnitKind,
 };
 use crate::snapshot::{NodeIndex, SizeSource, View};
 
@@ -146,6 +146,15 @@ pub struct Finding {
     pub takes_quorum: bool,
     /// The names of the failure domains that the finding is about.
     pub domains: Vec<Str>,
+    /// Where the manifests have the objects that the finding is about. The one to edit comes first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub places: Vec<Place>,
+    /// The patches, variables and copies that may change these objects.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub changed_by: Vec<Place>,
+    /// Whether it holds only in a cluster with zones, and the zones are made up.
+    #[serde(skip)]
+    pub is_of_example_zones: bool,
 }
 
 /// A finding that is accepted.
@@ -192,10 +201,6 @@ pub struct GroupReport {
     /// level.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub spread: BTreeMap<Str, Spread>,
-    /// Whether a patch or a variable may change the group's manifests, so that `spread` is
-    /// uncertain.
-    #[serde(skip)]
-    pub(crate) is_overlaid: bool,
     #[serde(flatten)]
     pub health: DatabaseHealth,
 }
@@ -362,6 +367,9 @@ impl Finding {
             remedy: Remedy::default(),
             takes_quorum: false,
             domains: Vec::new(),
+            places: Vec::new(),
+            changed_by: Vec::new(),
+            is_of_example_zones: false,
         }
     }
 }
@@ -438,7 +446,6 @@ impl GroupReport {
             primary: PrimaryReport::of(view, group),
             basis: Basis::of(view, group),
             spread: BTreeMap::new(),
-            is_overlaid: group.gaps.contains(&Gap::Overlay),
             health: DatabaseHealth::of(view, group),
         }
     }

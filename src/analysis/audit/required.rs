@@ -2,43 +2,52 @@
 //!
 //! The example nodes that Quorate makes up for manifests have zones, but most clusters have none,
 //! and a required constraint for zones leaves all pods pending on nodes without the label. So with
-//! example nodes, the advice starts with hosts.
+//! example nodes, the advice for hosts names no zone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use super::charts::Chart;
+use super::autoscaled::has_autoscaler;
 use super::objects::Target;
-use super::remedies::{OURS, Remedies};
+use super::remedies::{GroupObject, OURS, Remedies};
 use super::report::{Remedy, Spread};
 use super::rules::{STATEFUL_SET_APART, STATEFUL_SET_SPREAD};
-use super::{labels, words};
-use crate::groups::{Applies, HostSwitch, REQUIRED, Setting};
-use crate::model::{LabelSelector, Str, all_of};
+use super::words;
+use crate::api::TopologySpreadConstraint;
+use crate::groups::{Applies, HostSwitch, MemberSelector, REQUIRED, Setting};
+use crate::model::{LabelSelector, Str, all_of, compile_optional};
 use crate::placement::{GroupStanding, HOST, ZONE};
-use crate::snapshot::Member;
+use crate::snapshot::{Member, PodInfo};
 
 /// The most objects that the advice names if several need the same change.
 const PLACES_SHOWN_MAX: usize = 3;
 
+/// A kind of required rule. All members of a group get the same kind, because a constraint for some
+/// and anti-affinity for the others guarantee nothing together.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Way {
+    /// The operator's own setting for one member on each host.
+    Switch,
+    AntiAffinity,
+    Constraint,
+}
+
 /// A value for a field in the manifests of a member.
-#[derive(PartialEq)]
-struct Entry {
+struct Entry<'m> {
+    member: &'m Member,
+    way: Way,
     /// Where the user makes the change: the name of an object, or the values of a Helm release.
     place: String,
     setting: Setting,
     value: Value,
-    /// Whether `value` replaces the field's old value. Otherwise, it is added to what is there.
-    is_switch: bool,
     /// If the rule lets no two members share a domain, the number of domains that they then need.
     domains: Option<usize>,
 }
 
 impl Remedies<'_> {
     /// Returns the advice that guarantees a safe spread of the group over `level`. `spread` says
-    /// how firmly the current manifests ensure it at each level. With example nodes, the advice is
-    /// about hosts instead of `level` until the spread over hosts is guaranteed.
+    /// how firmly the current manifests ensure it at each level.
     pub(super) fn require_spread(
         &self,
         group: &GroupStanding<'_>,
@@ -46,28 +55,36 @@ impl Remedies<'_> {
         spread: &BTreeMap<Str, Spread>,
     ) -> Remedy {
         let is_example = self.snapshot.gaps.has_example_nodes;
-        let is_open = |level| spread.get(level).is_some_and(|now| *now != Spread::Guaranteed);
-        let level = if is_example && is_open(HOST) { HOST } else { level };
         let policy = format!("add a PlacementPolicy with mode: Required for {level}");
         let ours = format!("set schedulerName: {OURS} and {policy}");
-        let is_ours = spread.get(level) == Some(&Spread::Scheduler);
+        let can_be_ours = self.preset(group).is_none_or(|preset| !preset.scheduler.none);
         // Advise a scheduling rule only if labels can select the members. They cannot if the group
         // is only some pods of a StatefulSet, unless a policy picks those pods by labels (`subset`
         // is then 0).
-        let has_rule = !is_ours && group.definition.terms.subset.is_none_or(|named| named == 0);
-        let remedy = match has_rule {
-            true => self.required_rule(group, level),
-            false if is_ours => policy.into(),
-            false => format!("{ours}, because no label tells these pods apart").into(),
-        };
-        let more = if is_example && level == HOST && is_open(ZONE) {
-            format!(". Only if your nodes have zones, also require the spread over {ZONE}")
-        } else if !is_example && has_rule {
-            format!(". Or {ours}")
+        let has_labels = group.definition.terms.subset.is_none_or(|named| named == 0);
+        let remedy = if spread.get(level) == Some(&Spread::Scheduler) {
+            policy.into()
+        } else if !has_labels {
+            format!("{ours}, because no label tells these pods apart").into()
+        } else if let Some(rule) = self.required_rule(group, level) {
+            let more =
+                if can_be_ours && !is_example { format!(". Or {ours}") } else { String::new() };
+            rule.reworded(|text| format!("{text}{more}"))
         } else {
-            String::new()
+            let word = words::level(level);
+            let apart = format!("give each member a {word} of its own by required anti-affinity");
+            let present =
+                group.levels.iter().find(|it| *it.key == *level).map_or(0, |it| it.domains);
+            let fits = present >= group.size || (level == HOST && is_example);
+            match (fits, can_be_ours) {
+                (true, true) => format!("{apart}, or {ours}"),
+                (true, false) => apart,
+                (false, true) => ours,
+                (false, false) => format!("require the spread over {level} for all members alike"),
+            }
+            .into()
         };
-        self.if_nodes_have(level, remedy.reworded(|text| format!("{text}{more}")))
+        self.if_nodes_have(level, remedy)
     }
 
     /// With example nodes, prefixes the advice with a condition such as "only if your nodes have
@@ -79,97 +96,197 @@ impl Remedies<'_> {
         remedy.reworded(|text| format!("only if your nodes have {}s, {text}", words::level(level)))
     }
 
-    fn required_rule(&self, group: &GroupStanding<'_>, level: &str) -> Remedy {
-        // Keep one member for each owner, because the pods of an owner share a template.
-        let mut owners = BTreeSet::new();
-        let mut members = group.voters();
-        members.retain(|it| owners.insert(it.pod.template.owner.as_ref().map(|it| &it.uid)));
-        let entries = members.iter().map(|member| self.entry(group, level, member));
-        let entries: Vec<Entry> = entries.collect::<Option<_>>().unwrap_or_default();
-        let Some(first) = entries.first() else {
-            return format!("require the spread over {level} with a topology spread constraint")
-                .into();
-        };
-
+    /// None if no known field takes a rule that is new, and that the members can meet.
+    fn required_rule(&self, group: &GroupStanding<'_>, level: &str) -> Option<Remedy> {
+        let entries = self.choose(group, level)?;
+        let first = entries.first()?;
         let mut changes: Vec<String> = Vec::new();
         for entry in &entries {
-            let same = entries.iter().filter(|other| other.setting == entry.setting);
+            let same =
+                entries.iter().filter(|it| it.setting == entry.setting && it.value == entry.value);
             let places: BTreeSet<&str> = same.map(|other| &*other.place).collect();
             let change = entry.text(&all_of(places, PLACES_SHOWN_MAX));
             changes.extend(Some(change).filter(|change| !changes.contains(change)));
         }
         let mut text = changes.join(", and ");
-        let constraints = members.iter().filter_map(|member| self.spec(member));
-        let mut constraints = constraints.flat_map(|spec| &spec.topology_spread_constraints);
         if let Some(domains) = entries.iter().filter_map(|entry| entry.domains).max() {
             let needed = words::levels(level, u32::try_from(domains).unwrap_or(u32::MAX));
             text += &format!(". This needs {needed}: with fewer, members stay pending");
-        } else if constraints.any(|old| old.is_hard() && *old.topology_key == *level) {
+        } else if entries.iter().any(|it| self.constraints(it.member, level).next().is_some()) {
             // The new constraint has to replace the old one, because the API server refuses two
             // with the same topology key and `whenUnsatisfiable`.
             text += &format!(", in place of the constraint for {level} that is there");
         }
         let field = Some(first.setting.field.clone());
-        Remedy { field, resource: Some(first.place.clone()), ..text.into() }
+        Some(Remedy { field, resource: Some(first.place.clone()), ..text.into() })
+    }
+
+    /// The entries of the kind of rule that takes the least away from the pods.
+    fn choose<'g>(&self, group: &'g GroupStanding<'_>, level: &str) -> Option<Vec<Entry<'g>>> {
+        // Keep one member for each owner, because the pods of an owner share a template. Rendered
+        // StatefulSets have no uids.
+        let mut owners = BTreeSet::new();
+        let mut members = group.voters();
+        members.retain(|it| {
+            owners.insert(it.pod.template.owner.as_ref().map(|it| (&it.kind, &it.name)))
+        });
+        let entries = |way| {
+            let all = members.iter().map(|member| self.entry(group, level, member, way));
+            let mut all: Vec<Entry<'g>> = all.collect::<Option<_>>()?;
+            all.retain(|entry| !self.has_rule(group, level, entry));
+            (!all.is_empty()).then_some(all)
+        };
+        let first = *members.first()?;
+        if level != HOST {
+            // A template has room for one constraint of a level, which another group may need.
+            let mut ways = [Way::Constraint, Way::AntiAffinity];
+            ways.rotate_left(usize::from(
+                members.iter().any(|it| !self.co_heirs(group, it).is_empty()),
+            ));
+            return ways.into_iter().find_map(entries);
+        }
+
+        let is_harmless = |all: &Vec<Entry<'_>>| {
+            !all.iter().any(|it| self.needs_default_spread(group, it.member))
+        };
+        // In a chart, a value for the affinity replaces the affinity that the chart would write.
+        let is_chart = self.template(group, first).chart.has_values();
+        let is_real = !self.snapshot.gaps.has_example_nodes;
+        entries(Way::Switch)
+            .or_else(|| entries(Way::Constraint).filter(|all| is_chart && is_harmless(all)))
+            .or_else(|| entries(Way::AntiAffinity))
+            .or_else(|| entries(Way::Constraint).filter(|all| is_real || is_harmless(all)))
+    }
+
+    /// Whether the database may survive a zone only by the default spread of kube-scheduler. That
+    /// applies to the pods of one owner, and ends with their first constraint of any level.
+    fn needs_default_spread(&self, group: &GroupStanding<'_>, member: &Member) -> bool {
+        let owner = &member.pod.template.owner;
+        self.spec(member).is_none_or(|spec| spec.topology_spread_constraints.is_empty())
+            && group.pods.voters().filter(|it| it.pod.template.owner == *owner).count() > 1
+            && group.levels.iter().all(|level| level.key != ZONE || level.lost_by.is_empty())
     }
 
     /// Returns the field and value that require this member's spread over `level`. Returns None if
     /// no such field is known, if no labels select the members, or if the members could not satisfy
     /// the rule.
-    fn entry(&self, group: &GroupStanding<'_>, level: &str, member: &Member) -> Option<Entry> {
-        let preset = self.preset(group);
-        let owners = self.snapshot.groups().owners(&member.pod);
-        let is_pooler = group.definition.terms.applies == Applies::BeforeDatabase;
-        let pooler = self.helper(&owners).filter(|_| is_pooler);
-        let fields = pooler.unwrap_or_else(|| group.definition.remedy.of(&member.pod.labels));
-        let target = Target::of(self.snapshot, group, preset, fields, Some(member));
-        let place = match Chart::of(preset, fields, &target, &member.pod.labels).has_values() {
+    fn entry<'g>(
+        &self,
+        group: &GroupStanding<'_>,
+        level: &str,
+        member: &'g Member,
+        way: Way,
+    ) -> Option<Entry<'g>> {
+        let object = self.template(group, member);
+        let place = match object.chart.has_values() {
             true => Target::Release(group.key.cluster.clone()).to_string(),
-            false => target.to_string(),
+            false => object.target.to_string(),
         };
-        // Require a separate host for each member only if there are enough hosts. Otherwise, the
-        // advice is an even spread. Made-up example nodes always count as enough, because the real
-        // number of hosts is not known.
+        let mut members = self.selector(group, member);
+        let (setting, value) = if way == Way::Switch {
+            let switch =
+                object.fields.own_hosts.as_ref().filter(|it| self.obeys(group, member, it))?;
+            (Setting::plain(switch.field.clone()), json!(switch.value))
+        } else {
+            // Without labels, a rule would count all pods of the namespace.
+            members.labels.iter().next()?;
+            let is_pooler = group.definition.terms.applies == Applies::BeforeDatabase;
+            if way == Way::AntiAffinity && (is_pooler || member.pod.is_of("ReplicaSet")) {
+                // Otherwise, the new pod of a rolling update would need one more host.
+                members.own_keys.push("pod-template-hash".into());
+            }
+            let setting = self.setting(group, member, &object, way)?;
+            let value = setting.rule(level, &members, true);
+            (setting, value)
+        };
+
+        let selected = if way == Way::Switch { 0 } else { self.count(member, &members) };
+        let others =
+            BTreeSet::from_iter(self.co_heirs(group, member).iter().map(|it| &it.pod.uid)).len();
+        let domains =
+            (way != Way::Constraint).then(|| selected.max(others).max(group.size as usize));
+        // The real number of hosts behind example nodes is not known, and an autoscaler adds hosts.
+        let grows = level == HOST
+            && (self.snapshot.gaps.has_example_nodes || has_autoscaler(self.snapshot));
         let present = group.levels.iter().find(|it| *it.key == *level)?.domains as usize;
-        let has_hosts = self.snapshot.gaps.has_example_nodes || present >= group.size as usize;
-        let wants_own_hosts = level == HOST && has_hosts;
-        let switch = fields.own_hosts.as_ref().filter(|_| wants_own_hosts);
-        if let Some(switch) = switch.filter(|switch| self.obeys(group, member, switch)) {
-            let setting = Setting::plain(switch.field.clone());
-            let domains = Some(group.size as usize);
-            return Some(Entry {
-                place,
-                setting,
-                value: json!(switch.value),
-                is_switch: true,
-                domains,
-            });
+        let fits = grows || domains.is_none_or(|needed| needed <= present);
+        fits.then_some(Entry { member, way, place, setting, value, domains })
+    }
+
+    /// The field of the object that takes anti-affinity or a constraint.
+    fn setting(
+        &self,
+        group: &GroupStanding<'_>,
+        member: &Member,
+        GroupObject { fields, chart, .. }: &GroupObject<'_>,
+        way: Way,
+    ) -> Option<Setting> {
+        let owners = self.snapshot.groups().owners(&member.pod);
+        let is_plain = self.preset(group).is_none() && !owners.iter().any(|it| it.is_custom());
+        let spread = fields.spread.clone();
+        let spread = spread.or(is_plain.then(|| Setting::plain(STATEFUL_SET_SPREAD)))?;
+        let any = MemberSelector { labels: member.pod.labels.clone(), own_keys: Vec::new() };
+        let example = spread.rule(HOST, &any, true);
+        let is_apart = example.get(REQUIRED).is_some() || example.get("podAntiAffinity").is_some();
+        if is_apart || way == Way::Constraint {
+            return (is_apart == (way == Way::AntiAffinity)).then_some(spread);
         }
 
-        let is_plain = preset.is_none() && !owners.iter().any(|owner| owner.is_custom());
-        let own = if wants_own_hosts { STATEFUL_SET_APART } else { STATEFUL_SET_SPREAD };
-        let apart = fields.anti_affinity.as_deref().filter(|_| wants_own_hosts);
-        let plain = apart.or(is_plain.then_some(own)).map(Setting::plain);
-        let setting = plain.or_else(|| fields.spread.clone())?;
-        let members = labels::for_template(self.snapshot, group, member);
-        // Without labels, a rule would count all pods of the namespace.
-        members.labels.iter().next()?;
+        let own = (spread.field == STATEFUL_SET_SPREAD).then(|| STATEFUL_SET_APART.into());
+        let affinity = self.spec(member).and_then(|spec| spec.affinity.as_ref());
+        let has_other =
+            affinity.is_some_and(|it| it.node_affinity.is_some() || it.pod_affinity.is_some());
+        let note = "if the chart writes the rest of the pods' affinity, copy that too";
+        let note = (chart.has_values() && has_other).then(|| note.into()).or(spread.note);
+        Some(Setting { note, ..Setting::plain(fields.anti_affinity.clone().or(own)?) })
+    }
 
-        let value = setting.rule(level, &members, true);
-        let is_apart = value.get(REQUIRED).is_some() || value.get("podAntiAffinity").is_some();
+    /// Whether the member has the rule of this entry already.
+    fn has_rule(&self, group: &GroupStanding<'_>, level: &str, entry: &Entry<'_>) -> bool {
+        let member = entry.member;
+        let voters = || group.pods.voters().map(|it| &*it.pod);
+        match entry.way {
+            Way::Switch => false,
+            Way::AntiAffinity => {
+                member.pod.template.terms.required_anti_affinity.iter().any(|old| {
+                    *old.topology_key == *level
+                        && voters().all(|it| old.selector.matches(&it.labels))
+                })
+            }
+            Way::Constraint => self.constraints(member, level).any(|old| {
+                let Ok(selector) = compile_optional(old.label_selector.as_ref()) else {
+                    return false;
+                };
+                let is_counted = |pod: &PodInfo| {
+                    let is_alike = |key: &Str| pod.labels.get(key) == member.pod.labels.get(key);
+                    selector.matches(&pod.labels) && old.match_label_keys.iter().all(is_alike)
+                };
+                let all = self.snapshot.selected(&group.key.namespace, &selector);
+                let counted = all.into_iter().filter(|pod| is_counted(pod)).count();
+                old.max_skew == 1
+                    && voters().all(is_counted)
+                    && counted <= self.count(member, &self.selector(group, member))
+            }),
+        }
+    }
+
+    /// The hard constraints of a member for this level.
+    fn constraints(
+        &self,
+        member: &Member,
+        level: &str,
+    ) -> impl Iterator<Item = &TopologySpreadConstraint> {
+        let all = self.spec(member).into_iter().flat_map(|spec| &spec.topology_spread_constraints);
+        all.filter(move |old| old.is_hard() && *old.topology_key == *level)
+    }
+
+    /// How many pods a rule of this member selects.
+    fn count(&self, member: &Member, members: &MemberSelector) -> usize {
         let labels = members.labels.iter().map(|(key, value)| (key.clone(), value.clone()));
         let selector = LabelSelector { match_labels: labels.collect(), ..LabelSelector::default() };
-        let selected = self.snapshot.selected(&group.key.namespace, &selector.compile().ok()?);
-        let domains = is_apart.then(|| selected.len().max(group.size as usize));
-        // Do not advise a rule that needs more zones or racks than exist. Only hosts are easy for
-        // users to add.
-        (level == HOST || domains.is_none_or(|needed| needed <= present)).then_some(Entry {
-            place,
-            setting,
-            value,
-            is_switch: false,
-            domains,
-        })
+        selector
+            .compile()
+            .map_or(0, |it| self.snapshot.selected(&member.pod.key.namespace, &it).len())
     }
 
     /// Whether the operator's option for one member per host (`switch`) would work for this group.
@@ -194,7 +311,7 @@ impl Remedies<'_> {
     }
 }
 
-impl Entry {
+impl Entry<'_> {
     fn text(&self, places: &str) -> String {
         let Setting { field, note, .. } = &self.setting;
         let line = format!("{field}: {}", in_one_line(&self.value));
@@ -202,7 +319,7 @@ impl Entry {
         let notes: Vec<&str> = entries.into_iter().chain(note.as_deref()).collect();
         let notes =
             if notes.is_empty() { String::new() } else { format!(" ({})", notes.join("; ")) };
-        match self.is_switch {
+        match self.way == Way::Switch {
             true => format!("set {line} in the {places}{notes}"),
             false => format!("add {line} to the {places}{notes}"),
         }

@@ -1,14 +1,14 @@
 //! The rules that keep the members of a database apart when they restart.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::charts::Chart;
 use super::objects::{Target, changed, command};
-use super::remedies::{OURS, Remedies};
+use super::remedies::{GroupObject, OURS, Remedies};
 use super::remedy::Remedy;
-use super::{labels, selectors, words};
+use super::{selectors, words};
 use crate::api;
 use crate::groups::{PREFERRED, PresetRemedy, REQUIRED, Setting};
 use crate::model::{PodKey, Selector, Str, compile_optional};
@@ -59,11 +59,10 @@ impl Remedies<'_> {
         }
 
         let preset = self.preset(group);
-        let fields = group.definition.remedy.of(&member.pod.labels);
-        let target = &Target::of(self.snapshot, group, preset, fields, Some(member));
-        let chart = Chart::of(preset, fields, target, &member.pod.labels);
-        let labels = labels::for_template(self.snapshot, group, member).labels;
+        let GroupObject { fields, ref target, chart } = self.template(group, member);
+        let labels = self.selector(group, member).labels;
         let rule = |(remedy, spec), is_hard| {
+            let remedy = self.for_all_templates(remedy, group, member);
             let remedy = self.restarting(remedy, spec, group, target);
             RuleChange { remedy, is_hard, is_correction: false }
         };
@@ -74,7 +73,7 @@ impl Remedies<'_> {
             let (mut remedy, spec) =
                 selectors::correct(self.spec(member), selector, labels, target, &chart.note(None));
             if !is_hard {
-                let note = self.only_preferred(level, "the required form of the rule");
+                let note = self.only_preferred(group, level, "the required form of the rule");
                 remedy = remedy.reworded(|text| format!("{text}{note}"));
             }
             let change = (remedy, spec);
@@ -111,12 +110,10 @@ impl Remedies<'_> {
 
     /// Returns the advice to add required anti-affinity, so that no two members share a host.
     pub(super) fn own_hosts(&self, group: &GroupStanding<'_>, member: &Member) -> Remedy {
-        let preset = self.preset(group);
-        let fields = group.definition.remedy.of(&member.pod.labels);
-        let target = &Target::of(self.snapshot, group, preset, fields, Some(member));
-        let note = Chart::of(preset, fields, target, &member.pod.labels).note(None);
+        let GroupObject { fields, ref target, chart } = self.template(group, member);
+        let note = chart.note(None);
         let text = format!("add required anti-affinity for hosts to the {target}{note}");
-        let members = labels::for_template(self.snapshot, group, member);
+        let members = self.selector(group, member);
         let labels = &members.labels;
         // The labels may also select another pod on a member's node. The new rule would then keep
         // that member from returning to its node after a restart.
@@ -149,7 +146,29 @@ impl Remedies<'_> {
             )
             .into(),
         };
-        self.restarting(remedy, None, group, target)
+        self.restarting(self.for_all_templates(remedy, group, member), None, group, target)
+    }
+
+    /// A remedy changes the template of one member. This names the other templates of its group.
+    fn for_all_templates(
+        &self,
+        remedy: Remedy,
+        group: &GroupStanding<'_>,
+        member: &Member,
+    ) -> Remedy {
+        let own = self.template(group, member);
+        let others = group.pods.voters().filter(|other| {
+            let other = self.template(group, other);
+            other.target != own.target || other.fields.spread != own.fields.spread
+        });
+        let owners = others.filter_map(|other| other.pod.template.owner.as_ref());
+        let owners: BTreeSet<&Str> = owners.map(|owner| &owner.name).collect();
+        match owners.is_empty() {
+            true => remedy,
+            false => remedy.reworded(|text| {
+                format!("{text}. Afterwards, do the same for the pods of {}", words::names(owners))
+            }),
+        }
     }
 
     /// Completes a remedy that changes the pod template: records which members restart, and adds a
@@ -185,17 +204,16 @@ impl Remedies<'_> {
             return remedy.with_steps(vec![step]);
         }
 
-        let is_changed = |member: &&Member| {
-            let fields = group.definition.remedy.of(&member.pod.labels);
-            Target::of(self.snapshot, group, self.preset(group), fields, Some(member)) == *target
-        };
+        let is_changed = |member: &&Member| self.template(group, member).target == *target;
         // The other shards with this template restart too, and must find nodes as well.
         let shards = self.snapshot.groups().siblings(&group.key).map(|(_, shard)| shard);
         let shards =
             shards.filter(|it| it.definition().is_some_and(|it| it.part == group.definition.part));
         let members = group.voters().into_iter().rev().chain(shards.flat_map(Group::voters));
-        let members = members.filter(is_changed);
-        let restarts = members.map(|member| member.pod.uid.clone()).collect();
+        let mut members = Vec::from_iter(members.filter(is_changed));
+        let heirs = members.first().map(|first| self.co_heirs(group, first));
+        members.extend(heirs.into_iter().flatten());
+        let restarts = members.iter().map(|member| member.pod.uid.clone()).collect();
 
         let mut steps = remedy.steps.clone();
         if let Some(step) = steps.first_mut().filter(|step| !step.is_manual()) {
@@ -219,9 +237,8 @@ impl Remedies<'_> {
         spread: &Setting,
         is_hard: bool,
     ) -> (Remedy, Option<Value>) {
-        let fields = group.definition.remedy.of(&member.pod.labels);
-        let chart = Chart::of(self.preset(group), fields, target, &member.pod.labels);
-        let members = labels::for_template(self.snapshot, group, member);
+        let GroupObject { fields, chart, .. } = self.template(group, member);
+        let members = self.selector(group, member);
         let helm = match spread.rule(level, &members, is_hard) {
             Value::Array(_) => chart.note(Some(&spread.field)),
             value => chart.note(Some(&format!("{}: {value}", spread.field))),
@@ -249,7 +266,7 @@ impl Remedies<'_> {
         let is_soft = !is_hard && value[0]["whenUnsatisfiable"] != "DoNotSchedule";
         if is_soft {
             let form = if is_constraint { "whenUnsatisfiable: DoNotSchedule" } else { REQUIRED };
-            effect += &self.only_preferred(level, form);
+            effect += &self.only_preferred(group, level, form);
         }
 
         // Check for existing constraints, which a patch would replace. The custom resource is
@@ -273,13 +290,20 @@ impl Remedies<'_> {
 
     /// Returns the note that a preferred rule may be ignored, with the stronger alternatives.
     /// `hard` names the required form of the rule.
-    fn only_preferred(&self, level: &str, hard: &str) -> String {
+    fn only_preferred(&self, group: &GroupStanding<'_>, level: &str, hard: &str) -> String {
         let word = words::level(level);
         let install = if self.has_leader { "" } else { ", if you install Quorate" };
+        let hard = format!("{hard}, with which a member stays pending instead");
+        let stronger =
+            match self.preset(group).is_some_and(|it| it.scheduler.none || it.scheduler.only_new) {
+                true => format!("The stronger choice is {hard}"),
+                false => {
+                    format!("Two choices are stronger: {hard}, and schedulerName: {OURS}{install}")
+                }
+            };
         format!(
-            ". This is only a preference, which gives way while a {word} is full or cordoned. Two \
-             choices are stronger: {hard}, with which a member stays pending instead, and \
-             schedulerName: {OURS}{install}"
+            ". This is only a preference, which gives way while a {word} is full or cordoned. \
+             {stronger}"
         )
     }
 

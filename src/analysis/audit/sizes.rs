@@ -9,29 +9,30 @@ use super::report::Remedy;
 use super::{basis, words};
 use crate::analysis::drain::budgets::AuditedBudget;
 use crate::api::OwnerReference;
-use crate::groups::Rule;
+use crate::groups::{OwnedBudget, Rule, Setting};
 use crate::placement::{GroupStanding, HOST, UnitKind};
+use crate::plugins::growth::ZONES_WANTED;
 use crate::plugins::node_needs::selected_labels;
 
 /// The field for the number of members in a StatefulSet that no operator manages.
 const STATEFUL_SET_REPLICAS: &str = "spec.replicas";
 
-impl Remedy {
+impl Remedies<'_> {
     /// Appends a sentence such as "The command sets spec.members to 5" if the remedy has exactly
     /// one command that sets one field. The text may offer several options, and the reader has to
     /// know which one the command carries out.
-    pub(super) fn naming_command(self) -> Self {
-        let values = self.change.as_ref().map_or(&[][..], |change| &change.values);
-        let commands = self.steps.iter().flat_map(|step| &step.commands);
-        if let ([(field, value)], 1) = (values, commands.filter(|line| !line.is_guard()).count()) {
+    pub(super) fn naming_command(&self, remedy: Remedy) -> Remedy {
+        let values = remedy.change.as_ref().map_or(&[][..], |change| &change.values);
+        let commands = remedy.steps.iter().flat_map(|step| &step.commands);
+        if let ([(field, value)], 1) = (values, commands.filter(|line| !line.is_guard()).count())
+            && !self.snapshot.has_example_nodes()
+        {
             let note = format!(". The command sets {field} to {value}");
-            return self.reworded(|text| format!("{text}{note}"));
+            return remedy.reworded(|text| format!("{text}{note}"));
         }
-        self
+        remedy
     }
-}
 
-impl Remedies<'_> {
     /// Returns the advice to run at most `allowed` pods of a budget on each node, which is as many
     /// as the budget lets be down. `most` is the highest number on a node now. If all databases can
     /// lose that many at once (`is_safe`), the advice also offers to loosen the budget.
@@ -102,19 +103,9 @@ impl Remedies<'_> {
             _ => format!("nodes in {missing} more {word}"),
         };
         let nodes = format!("add {more}{} ({members} {domains_needed})", self.with_labels(group));
-        let mut hosts = group.pods.voters().map(|one| self.snapshot.nodes().info(one.node));
-        let nodes = match hosts.any(|node| node.is_of_karpenter()) {
-            true => format!(
-                "{nodes}. Karpenter adds a node only for a pod that fits on none, and removes it \
-                 again otherwise: give the members a topology spread constraint on {level} with \
-                 whenUnsatisfiable: DoNotSchedule and minDomains: {needed}"
-            ),
-            false => nodes,
-        };
-        let awareness = basis::engine(group).and_then(|engine| engine.awareness).filter(|_| {
-            let fits = copies.is_some_and(|copies| copies <= domains);
-            fits && !is_aware && group.units.kind == UnitKind::Voters
-        });
+        let nodes = nodes + &self.for_karpenter(group, level, needed);
+        let engine = basis::engine(group).and_then(|engine| engine.awareness);
+        let awareness = engine.filter(|_| !is_aware && copies.is_some_and(|it| it <= domains));
         let nodes = match awareness {
             Some(how) => format!(
                 "let the database keep its copies apart: {how}. If it does, set \
@@ -126,6 +117,27 @@ impl Remedies<'_> {
         let Some(most) = sizes.last() else { return nodes.into() };
         let run: Vec<String> = sizes.iter().map(ToString::to_string).collect();
         self.resized(group, &run.join(" or "), *most).reworded(|text| format!("{nodes}, or {text}"))
+    }
+
+    /// The rule without which Karpenter would remove the new nodes again. Empty on other nodes, and
+    /// for more zones than a region is known to have: such a rule would keep members pending.
+    fn for_karpenter(&self, group: &GroupStanding<'_>, level: &str, needed: u32) -> String {
+        let mut hosts = group.pods.voters().map(|one| self.snapshot.nodes().info(one.node));
+        let known = self.snapshot.view().topology(&level.into()).len();
+        let rule = match level {
+            _ if !hosts.any(|node| node.is_of_karpenter()) => return String::new(),
+            HOST => "give the members required anti-affinity for hosts".to_owned(),
+            _ if needed > ZONES_WANTED && needed as usize > known => return String::new(),
+            _ => format!(
+                "once its NodePool allows {}, give the members a topology spread constraint on \
+                 {level} with whenUnsatisfiable: DoNotSchedule and minDomains: {needed}",
+                words::levels(level, needed),
+            ),
+        };
+        format!(
+            ". Karpenter adds a node only for a pod that fits on none, and removes it again \
+             otherwise: {rule}"
+        )
     }
 
     /// Returns a phrase such as ` with pool=db` if all members select the same node labels. It is
@@ -207,7 +219,11 @@ impl Remedies<'_> {
             let patch = target.patch("spec", &json!({other: null, field: value}));
             let database = group.map(|group| (&*group.key.cluster, self.object(group).chart));
             let note = budget_note(&object.metadata, database);
-            let text = format!("set {field} to {value} in the PodDisruptionBudget {name}{note}");
+            let old = [&object.spec.min_available, &object.spec.max_unavailable];
+            let has_other = old[usize::from(field == "minAvailable")].is_some();
+            let remove = if has_other { format!(", and remove {other}") } else { String::new() };
+            let text =
+                format!("set {field} to {value} in the PodDisruptionBudget {name}{remove}{note}");
             let mut remedy = changed(&target, &format!("spec.{field}").into(), text, patch, None);
             let values = [(other, Value::Null), (field, value.into())];
             let values = values.map(|(field, value)| (format!("spec.{field}").into(), value));
@@ -215,9 +231,10 @@ impl Remedies<'_> {
             remedy
         };
         let Some(group) = group else { return own() };
-        let GroupObject { fields, target, .. } = self.object(group);
         let more = (group.size == 1).then(|| self.tolerate(group));
-        let Some(owned) = &fields.budget else {
+        let all = &group.definition.remedy;
+        let remedy = group.voters().first().map_or(all, |first| all.of(&first.pod.labels));
+        let Some(owned) = &remedy.budget else {
             // The preset names no operator that manages this budget, so adding members would not
             // update the budget. Advise the user to edit the budget itself.
             let Some(more) = more else { return own() };
@@ -228,15 +245,29 @@ impl Remedies<'_> {
                 )
             });
         };
-        let setting = owned.setting.as_ref().map(|setting| {
-            let value = setting.value.clone().unwrap_or(Value::Null);
-            format!("set {} to {value} in the {target}", setting.field)
+        self.relax(group, owned, more)
+    }
+
+    /// Returns the advice for a budget that an operator owns. `more` adds a member.
+    pub(super) fn relax(
+        &self,
+        group: &GroupStanding<'_>,
+        owned: &OwnedBudget,
+        more: Option<Remedy>,
+    ) -> Remedy {
+        let setting = owned.setting.as_ref().map(|Setting { field, value, note }| {
+            let value = value.as_ref().unwrap_or(&Value::Null);
+            let note = note.as_ref().map_or_else(String::new, |note| format!(" ({note})"));
+            format!("set {field} to {value} in the {}{note}", self.object(group).target)
         });
+        let mut parts =
+            self.snapshot.groups().of_database(&group.key.namespace, &group.key.cluster);
+        let has_single = parts.any(|(_, part)| part.voters().count() + part.waiting.len() == 1);
+        let how = owned.how_if_single.as_ref().filter(|_| has_single).or(owned.how.as_ref());
         let options = more.iter().map(|more| more.text.clone()).chain(setting);
-        let options: Vec<String> =
-            options.chain(owned.how.as_ref().map(ToString::to_string)).collect();
+        let options: Vec<String> = options.chain(how.map(ToString::to_string)).collect();
         match more {
-            Some(more) => more.reworded(|_| options.join(", or ")).naming_command(),
+            Some(more) => self.naming_command(more.reworded(|_| options.join(", or "))),
             None if options.is_empty() => Remedy::default(),
             None => options.join(", or ").into(),
         }

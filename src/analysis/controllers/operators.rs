@@ -78,6 +78,9 @@ impl DrainProgress<'_> {
         let others = || group.voters().filter(|member| member.pod.uid != pod.uid);
         if budget.moves_primary && membership.primary == Primary::Live {
             let can_lead = |other: &Member| self.works(other) && !(self.is_cordoned)(other);
+            if budget.restarts_single && others().next().is_none() && group.waiting.is_empty() {
+                return Some(Release::Exception);
+            }
             let switches = others().any(can_lead) && self.refused_switchover(pod).is_none();
             return switches.then_some(Release::Switchover);
         }

@@ -7,7 +7,7 @@ use crate::analysis::replay::Replay;
 use crate::framework::command_line;
 use crate::model::Str;
 use crate::snapshot::PodInfo;
-use crate::steps::{Action, Command, Step, connect, guard, summary};
+use crate::steps::{Action, Command, Step, connect, guard, summary, without_changes};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -77,11 +77,17 @@ impl SuggestedChange {
 
     /// Adds guards, so that the commands run only while the pod is still the same one, and is still
     /// not running or not ready. If Argo CD or Flux would revert the change, it gets no commands.
+    /// Neither does a change on example nodes.
     pub(super) fn guard(&mut self, question: &ExplainQuestion<'_>) {
         if let Some(revert) = self.steps.iter().find_map(|step| step.revert.as_ref()) {
             self.change = format!("{}. {revert}", self.change);
             self.steps = vec![Step::manual(&self.change)];
             self.command = None;
+        }
+        if question.objects.gaps.has_example_nodes {
+            self.steps = without_changes(&self.steps);
+            self.command = command_line(&self.steps);
+            return;
         }
         let mut pod = PodInfo::of_object(question.pod);
         pod.node_name = question.node.cloned().unwrap_or_default();

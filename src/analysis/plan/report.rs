@@ -125,6 +125,13 @@ impl Plan {
             *commands = steps::lines(advice);
         }
     }
+
+    /// For pods of manifests on example nodes, which are not what runs.
+    pub(crate) fn drop_commands(&mut self) {
+        let moves = self.moves.iter_mut().map(|moved| &mut moved.steps);
+        let remaining = self.remaining.iter_mut().map(|left| &mut left.steps);
+        moves.chain(remaining).for_each(|advice| *advice = steps::without_changes(advice));
+    }
 }
 
 impl Move {

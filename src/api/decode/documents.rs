@@ -1,15 +1,42 @@
 //! The documents of a manifest one by one, so that a flaw in one does not hide the others.
 
+use std::path::Path;
+
+use serde::Deserialize;
 use serde_json::Value;
+use serde_json::value::RawValue;
 
 use super::error::{DecodeError, TextLocation};
 use super::pieces::{self, Piece};
+use super::yaml::has_more_than_marks;
+use crate::model::Place;
 
 pub(crate) struct Document<'a> {
     pub place: TextLocation,
     /// For an item of a list, that of the whole list.
     pub text: &'a str,
     pub value: Result<Value, DecodeError>,
+    /// The line in the file at which `text` starts.
+    first_line: usize,
+    /// The line in the file of its first field.
+    line: usize,
+}
+
+/// Finds the lines of the parts of a text, which must come in their order.
+struct Lines<'a> {
+    rest: &'a str,
+    line: usize,
+}
+
+impl Lines<'_> {
+    fn of(&mut self, part: &str) -> usize {
+        let offset = part.as_ptr().addr().saturating_sub(self.rest.as_ptr().addr());
+        if let Some((before, rest)) = self.rest.split_at_checked(offset) {
+            self.line += before.bytes().filter(|byte| *byte == b'\n').count();
+            self.rest = rest;
+        }
+        self.line
+    }
 }
 
 /// The items of a `List` count as documents. Also returns the lines that belong to none.
@@ -17,6 +44,7 @@ pub(crate) fn documents(text: &str) -> (Vec<Document<'_>>, Vec<(usize, &str)>) {
     let mut found = Vec::new();
     let mut messages = Vec::new();
     let mut count = 0;
+    let mut lines = Lines { rest: text, line: 1 };
     for piece in pieces::split(text) {
         let place = TextLocation::of_document(count + 1);
         let parse = |json: &[u8]| {
@@ -38,22 +66,78 @@ pub(crate) fn documents(text: &str) -> (Vec<Document<'_>>, Vec<(usize, &str)>) {
         };
         count += 1;
 
-        match value {
-            Ok(mut list) if list["kind"] == "List" && list["items"].is_array() => {
-                let items = list["items"].as_array_mut().map(std::mem::take).unwrap_or_default();
-                found.extend(items.into_iter().enumerate().map(|(index, item)| Document {
-                    place: place.item("items", index),
-                    text,
+        let first_line = lines.of(text);
+        let line = first_line + text.lines().position(has_more_than_marks).unwrap_or(0);
+        let mut document = Document { place, text, value, first_line, line };
+        let list = document.value.as_mut().ok().filter(|list| list["kind"] == "List");
+        match list.and_then(|list| list["items"].as_array_mut()).map(std::mem::take) {
+            Some(items) => {
+                let lines = document.entries("items", items.len());
+                let items = items.into_iter().zip(lines).enumerate();
+                found.extend(items.map(|(index, (item, line))| Document {
+                    place: document.place.item("items", index),
                     value: Ok(item),
+                    line,
+                    ..document
                 }));
             }
-            value => found.push(Document { place, text, value }),
+            None => found.push(document),
         }
     }
     (found, messages)
 }
 
 impl Document<'_> {
+    /// Where it starts in this file.
+    pub(crate) fn start(&self, file: &Path) -> Place {
+        let mut comments = self.text.lines().take_while(|line| !has_more_than_marks(line));
+        let source = comments.find_map(|line| line.strip_prefix("# Source: "));
+        Place { source: source.map(|it| it.trim().into()), ..Place::new(file, self.line) }
+    }
+
+    /// The lines of the `count` entries of the outermost list with this name. If they cannot be
+    /// told apart, as in flow style, each gets the line of the list or of the document.
+    pub(crate) fn entries(&self, name: &str, count: usize) -> Vec<usize> {
+        #[derive(Deserialize)]
+        struct List<'a> {
+            #[serde(borrow)]
+            items: Vec<&'a RawValue>,
+        }
+        if let Ok(List { items }) = serde_json::from_str(self.text)
+            && name == "items"
+        {
+            let mut lines = Lines { rest: self.text, line: self.first_line };
+            return items.iter().map(|item| lines.of(item.get())).collect();
+        }
+
+        let lines = (self.first_line..).zip(self.text.lines());
+        let lines = lines.filter(|(_, line)| has_more_than_marks(line));
+        let lines = lines.map(|(at, line)| (at, line.len() - line.trim_start().len(), line.trim()));
+        let is_key = |line: &str| line.strip_prefix(name).is_some_and(|it| it.starts_with(':'));
+        let key = lines.clone().filter(|(.., line)| is_key(line)).min_by_key(|it| it.1);
+        let Some((start, ..)) = key else { return vec![self.line; count] };
+        let mut below = lines.skip_while(|(at, ..)| *at <= start).peekable();
+        let depth = below.peek().map_or(0, |first| first.1);
+        let own = below.filter(|it| it.1 <= depth);
+        let found = own.take_while(|(_, indent, line)| *indent == depth && line.starts_with('-'));
+        let found: Vec<usize> = found.map(|(at, ..)| at).collect();
+        if found.len() == count { found } else { vec![start; count] }
+    }
+
+    /// Whether it is meant for Kubernetes, unlike the values of a chart or the files of other
+    /// programs.
+    pub(crate) fn is_manifest(&self) -> bool {
+        let has = |name: &str| match &self.value {
+            Ok(value) => !value[name].is_null(),
+            Err(_) => {
+                self.text.contains(&format!("{name}:")) || self.text.contains(&format!("{name}\""))
+            }
+        };
+        has("apiVersion")
+            || (has("kind") && (has("metadata") || has("spec")))
+            || (has("metadata") && has("spec"))
+    }
+
     /// Whether a tool has to fill something in. Kustomize writes its variables as `$(NAME)`.
     pub(crate) fn is_template(&self) -> bool {
         has_variable(self.text) || self.text.contains(": $(")

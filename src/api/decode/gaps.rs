@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::api::operators::OperatorBudgets;
-use crate::model::{PodKey, Str};
+use crate::model::{Place, PodKey, Str};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct InputGaps {
@@ -14,15 +14,19 @@ pub(crate) struct InputGaps {
     pub budgets: BTreeMap<Str, OperatorBudgets>,
     /// The new claims whose provisioner chooses the place of the volume, each with its class.
     pub immediate_claims: BTreeMap<PodKey, Str>,
-    /// The databases in templates that cannot be read, each with its file.
-    pub templates: Vec<(String, String)>,
+    /// Where manifests define each object, by [`object_name`]. The copy that counts comes first.
+    pub places: BTreeMap<String, Vec<Place>>,
+    /// The kinds of the databases in templates that cannot be read.
+    pub templates: Vec<(String, Place)>,
     pub broken: Vec<BrokenWorkload>,
-    /// The names of the charts and applications that only Helm, Flux or Argo CD can render.
-    pub charts: BTreeSet<String>,
-    /// The kind, namespace and name of what a patch, a variable or another file may change.
-    pub overlaid: BTreeSet<[Str; 3]>,
+    /// The charts and applications that only Helm, Flux or Argo CD can render, by their names.
+    pub charts: BTreeMap<String, Vec<Place>>,
+    /// The tools that these files are written for.
+    pub renderers: BTreeSet<Renderer>,
+    /// What a patch, a variable or another file may change, by [`object_name`].
+    pub overlaid: BTreeMap<String, Overlaid>,
     /// What is wrong with each policy that was ignored, as a whole or in part.
-    pub policies: Vec<String>,
+    pub policies: Vec<(String, Vec<Place>)>,
     /// The pods whose request for a resource was left out, because no node shows who has it.
     pub devices: BTreeMap<PodKey, Str>,
     /// The dump has no nodes, so the hosts are those that its pods name.
@@ -31,6 +35,8 @@ pub(crate) struct InputGaps {
     pub has_example_nodes: bool,
     /// The values of node labels that these manifests select. Such a zone or host is not made up.
     pub selected: BTreeSet<Str>,
+    /// A manifest has the label for zones, so its cluster has some.
+    pub names_zones: bool,
     /// The manifests are a folder, which has all sorts of applications.
     pub is_folder: bool,
 }
@@ -42,12 +48,38 @@ pub(crate) struct BrokenWorkload {
     pub name: String,
     pub cause: String,
     pub may_be_database: bool,
+    pub places: Vec<Place>,
+}
+
+/// What may change an object of the manifests.
+#[derive(Clone, Debug)]
+pub(crate) struct Overlaid {
+    /// The patches, the copies that differ, or the object itself if it has a variable.
+    pub causes: BTreeSet<Place>,
+    /// There are only copies, and the operator's budget blocks a drain with each of them.
+    pub always_blocks: bool,
+}
+
+/// A tool that turns files into manifests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Renderer {
+    Flux,
+    ArgoCd,
+    Helmfile,
+    Kustomize,
+    Helm,
+    OpenShift,
+}
+
+/// For example `Cluster shop/orders`.
+pub(crate) fn object_name(kind: &str, namespace: &str, name: &str) -> String {
+    format!("{kind} {namespace}/{name}")
 }
 
 impl InputGaps {
     /// Names the databases that are declared, but whose pods are not known.
     pub(crate) fn left_out(&self) -> impl Iterator<Item = String> {
-        let templates = self.templates.iter().map(|(kind, file)| format!("{kind} in {file}"));
+        let templates = self.templates.iter().map(|(kind, it)| format!("{kind} in {}", it.file));
         let broken = self.broken.iter().filter(|it| it.may_be_database).map(|it| it.name.clone());
         self.resources.iter().cloned().chain(templates).chain(broken)
     }
@@ -57,10 +89,46 @@ impl InputGaps {
         !(self.charts.is_empty() && self.templates.is_empty() && self.broken.is_empty())
     }
 
+    pub(crate) fn places_of(&self, kind: &str, namespace: &str, name: &str) -> &[Place] {
+        self.find(&self.places, [kind, namespace, name]).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn overlay_of(&self, kind: &str, namespace: &str, name: &str) -> Option<&Overlaid> {
+        self.find(&self.overlaid, [kind, namespace, name])
+    }
+
+    /// Outside of folders, `--namespace` moves the objects after they were read.
+    fn find<'a, T>(&self, all: &'a BTreeMap<String, T>, object: [&str; 3]) -> Option<&'a T> {
+        let [kind, namespace, name] = object;
+        let get = |namespace| all.get(&object_name(kind, namespace, name));
+        let is_moved =
+            || !self.is_folder && !self.places.contains_key(&object_name(kind, namespace, name));
+        (!all.is_empty())
+            .then(|| get(namespace).or_else(|| get("default").filter(|_| is_moved())))?
+    }
+
+    /// Notes that `causes` may change an object. Without any, it does nothing.
+    pub(crate) fn overlay(&mut self, object: String, causes: Vec<Place>, always_blocks: bool) {
+        if !causes.is_empty() {
+            let new = Overlaid { causes: BTreeSet::new(), always_blocks };
+            let known = self.overlaid.entry(object).or_insert(new);
+            known.causes.extend(causes);
+            known.always_blocks &= always_blocks;
+        }
+    }
+
+    pub(crate) fn add_chart(&mut self, name: &str, place: Place, renderer: Renderer) {
+        self.charts.entry(name.to_owned()).or_default().push(place);
+        self.renderers.insert(renderer);
+    }
+
     pub(crate) fn append(&mut self, mut other: Self) {
         self.resources.append(&mut other.resources);
         self.budgets.append(&mut other.budgets);
         self.immediate_claims.append(&mut other.immediate_claims);
+        self.places.append(&mut other.places);
+        self.renderers.append(&mut other.renderers);
+        self.names_zones |= other.names_zones;
         self.templates.append(&mut other.templates);
         self.broken.append(&mut other.broken);
         self.charts.append(&mut other.charts);

@@ -179,7 +179,9 @@ impl Objects {
         }
         let mistake = own_kinds::misspelled_kind(group, kind);
         let is_policy = |_: &&String| own_kinds::resembles_policy(kind);
-        self.gaps.policies.extend(mistake.iter().filter(is_policy).cloned());
+        self.gaps
+            .policies
+            .extend(mistake.iter().filter(is_policy).map(|it| (it.clone(), Vec::new())));
         self.mistakes.extend(mistake.filter(|mistake| self.mistakes.last() != Some(mistake)));
         self.custom_resources.extend(CustomResource::read(group, kind, text));
         if group.is_some_and(|group| has_derived_pods(group, kind)) {
@@ -208,7 +210,7 @@ impl Objects {
     }
 
     fn add_policy_mistake(&mut self, text: String) {
-        self.gaps.policies.push(text.clone());
+        self.gaps.policies.push((text.clone(), Vec::new()));
         self.mistakes.push(text);
     }
 

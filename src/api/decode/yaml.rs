@@ -77,7 +77,7 @@ fn after_separator(line: &str) -> Option<&str> {
     line.strip_prefix("---").filter(|rest| rest.is_empty() || rest.starts_with(char::is_whitespace))
 }
 
-fn has_more_than_marks(line: &str) -> bool {
+pub(super) fn has_more_than_marks(line: &str) -> bool {
     let content = after_separator(line).unwrap_or(line).trim();
     !(content.is_empty() || content.starts_with(['#', '%']) || content == END)
 }

@@ -1,5 +1,7 @@
 //! The fields that are known not to bear on a verdict. A change of any other field may.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 /// Whatever is in or below a field with one of these names is harmless.
@@ -53,6 +55,8 @@ const TOOLS: [&str; 10] = [
     "prometheus.io/",
     "reloader.stakater.com/",
 ];
+/// A switch of CloudNativePG that users often write although it is the default.
+const ON_BY_DEFAULT: [&str; 2] = ["spec", "enablePDB"];
 /// The lists whose entries a strategic merge patch finds by their names.
 const MERGED_LISTS: [&str; 2] = ["containers", "initContainers"];
 
@@ -60,6 +64,8 @@ const MERGED_LISTS: [&str; 2] = ["containers", "initContainers"];
 pub(crate) fn is_harmless(path: &[&str]) -> bool {
     match path {
         ["apiVersion" | "kind"] | ["metadata", "name" | "namespace"] | ["status", ..] => true,
+        // The roles and the further Services of CloudNativePG.
+        ["spec", "managed", ..] => true,
         [.., "annotations" | "labels", key] => TOOLS.iter().any(|tool| key.starts_with(tool)),
         [.., list, "name"] if MERGED_LISTS.contains(list) => true,
         // The names below these fields are those of labels.
@@ -72,6 +78,35 @@ fn is_known(field: &&str) -> bool {
     FIELDS.contains(field)
         || BACKUP_FIELDS.contains(field)
         || WORDS.iter().any(|word| field.contains(word))
+}
+
+/// Whether two specs differ in a field that is not known to be harmless.
+pub(crate) fn differ(one: &Value, other: &Value) -> bool {
+    let mut open = vec![(vec!["spec"], one, other)];
+    while let Some((path, one, other)) = open.pop() {
+        if one == other || is_harmless(&path) {
+            continue;
+        }
+        // An empty object can switch something on, as `zoneAwareness: {}` does.
+        let has_fields = |it: &Value| it.as_object().is_some_and(|fields| !fields.is_empty());
+        match (one, other) {
+            (Value::Array(ones), Value::Array(others)) if ones.len() == others.len() => {
+                open.extend(ones.iter().zip(others).map(|(one, other)| (path.clone(), one, other)));
+            }
+            (Value::Object(_) | Value::Null, Value::Object(_) | Value::Null)
+                if has_fields(one) || has_fields(other) =>
+            {
+                let both = [one, other].into_iter().filter_map(Value::as_object);
+                let names: BTreeSet<&str> = both.flatten().map(|(name, _)| name.as_str()).collect();
+                let inner = |name| ([&path[..], &[name]].concat(), &one[name], &other[name]);
+                open.extend(names.into_iter().map(inner));
+            }
+            (Value::Null, Value::Bool(true)) | (Value::Bool(true), Value::Null)
+                if path == ON_BY_DEFAULT => {}
+            _ => return true,
+        }
+    }
+    false
 }
 
 /// The paths and values of the fields that a merge patch sets. Most lists are replaced as a whole.

@@ -12,6 +12,7 @@ pub(super) const HIBERNATES: &str = "it hibernates";
 pub(super) const SHUT_DOWN: &str = "it is shut down";
 const GALERA_VOTES: &str = "its configuration changes the votes of Galera";
 const NEVER_LEADS: &str = "a member with priority 0 cannot become the primary";
+const AWARENESS: &str = "cluster.routing.allocation.awareness.attributes";
 /// MongoDB allows no more.
 const VOTERS_MAX: u64 = 7;
 
@@ -62,8 +63,12 @@ pub(super) fn cloudnative_pg(Resource { meta, spec, .. }: &mut Resource<'_>) -> 
     ])
 }
 
-/// Turns the roles into switches, because the decoder keeps no texts.
+/// Turns the roles into switches, because the decoder keeps no texts. One more switch shows that
+/// the pool has a pod template.
 pub(super) fn kafka_pool(Resource { spec, .. }: &mut Resource<'_>) -> Doubt {
+    if let Some(Value::Object(template)) = spec.pointer_mut("/template/pod") {
+        template.insert("quorate.dev/exists".to_owned(), json!(true));
+    }
     let roles = spec["roles"].as_array()?.iter().filter_map(Value::as_str);
     spec["roles"] = roles.map(|role| (role, true)).collect();
     None
@@ -188,20 +193,38 @@ pub(super) fn elasticsearch(Resource { spec, reading, .. }: &mut Resource<'_>) -
     let sets = || list(&spec["nodeSets"]);
     if let Some(aware) = sets().map(|set| &set["zoneAwareness"]).find(|it| it.is_object()) {
         reading["apartBy"] = json!(aware["topologyKey"].as_str().unwrap_or(ZONE));
+    } else if is_aware_of_zones(&Vec::from_iter(sets())) {
+        reading["apartBy"] = json!(ZONE);
     }
     let setting = |set: &'_ Value, name: &str| dotted(&set["config"], name).map(Value::to_string);
-    let attributes = "cluster.routing.allocation.awareness.attributes";
     let has_role =
         |role| sets().any(|set| setting(set, "node.roles").is_some_and(|it| it.contains(role)));
     first([
         (
-            sets().any(|set| {
-                setting(set, attributes).is_some_and(|it| !it.contains("k8s_node_name"))
-            }),
+            sets()
+                .any(|set| setting(set, AWARENESS).is_some_and(|it| !it.contains("k8s_node_name"))),
             "its awareness attributes lack k8s_node_name, so two copies can share a host",
         ),
         (has_role("voting_only"), "a voting_only node cannot become the master"),
     ])
+}
+
+/// Whether the awareness attributes name the zone, as they did before ECK had `zoneAwareness`. A
+/// fixed value of the attribute counts only if its node set selects a zone.
+fn is_aware_of_zones(sets: &[&Value]) -> bool {
+    let all = sets.iter().filter_map(|set| dotted(&set["config"], AWARENESS).map(Value::to_string));
+    let all = all.collect::<Vec<_>>().join(",");
+    let mut names = all.split(['[', ']', '"', ',', ' ']);
+    names.find(|name| name.contains("zone")).is_some_and(|name| {
+        let value = |set: &&'_ Value| dotted(&set["config"], &format!("node.attr.{name}")).cloned();
+        let is_true = |set: &&Value| {
+            let pod = &set["podTemplate"]["spec"];
+            let selectors = json!([pod["nodeSelector"], pod["affinity"]["nodeAffinity"]]);
+            value(set).is_none_or(|it| text(&it).contains("${"))
+                || selectors.to_string().contains("/zone")
+        };
+        sets.iter().any(|set| value(set).is_some()) && sets.iter().all(is_true)
+    })
 }
 
 /// A setting of Elasticsearch, whose name can be written with dots or as nested maps.

@@ -49,7 +49,7 @@ impl ClusterArgs {
     }
 
     fn live_input(&self, namespace: Option<&str>) -> anyhow::Result<Input> {
-        let mut cluster = self.read_with(namespace, false, None, None)?;
+        let mut cluster = self.read_with(namespace, false, Placing::default())?;
         require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
         require_namespace(namespace, &cluster.objects, &cluster.forbidden, &self.source())?;
         self.ask(&mut cluster, namespace, Selection::default())?;
@@ -63,12 +63,21 @@ impl ClusterArgs {
     }
 }
 
-/// If `paths` are manifests, then `more` is read with them.
+/// How the pods of files that are no dump get their nodes.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Placing<'a> {
+    /// The declared failure domains for the pods of an experiment.
+    pub infrastructure: Option<&'a Path>,
+    /// If the files are manifests, these are read with them.
+    pub more: Option<&'a Path>,
+    /// Whether manifests go to hosts without zones.
+    pub lacks_zones: bool,
+}
+
 pub(super) fn read(
     paths: &[PathBuf],
-    more: Option<&Path>,
     namespace: Option<&str>,
-    infrastructure: Option<&Path>,
+    Placing { infrastructure, more, lacks_zones }: Placing<'_>,
 ) -> anyhow::Result<Cluster> {
     progress::phase("Reading the files");
     if paths.iter().any(|path| is_experiment(path)) {
@@ -77,7 +86,9 @@ pub(super) fn read(
     let presets = preset_files::presets().all()?;
     let options = ManifestOptions { presets: &presets, namespace, is_strict: false };
     let input = match read_files(paths, more, options)? {
-        Files::Manifests(found) => return on_example_nodes(Input::of_files(paths, found), options),
+        Files::Manifests(found) => {
+            return on_example_nodes(Input::of_files(paths, found), options, !lacks_zones);
+        }
         Files::Dump(dump) => warned(Input::of_files(paths, dump)),
     };
     if paths.len() > 1 {

@@ -27,6 +27,9 @@ pub struct ManifestArgs {
     /// manifests without --manifests.
     #[arg(long, conflicts_with = "demo")]
     example_zones: bool,
+    /// Place them on empty hosts without zones, if all your nodes are at one site.
+    #[arg(long, conflicts_with_all = ["demo", "example_zones"])]
+    example_hosts: bool,
 }
 
 impl ManifestArgs {
@@ -38,12 +41,18 @@ impl ManifestArgs {
     pub fn flags(&self) -> Vec<String> {
         let path = self.path().into_iter();
         let flags = path.flat_map(|path| ["--manifests".to_owned(), path.display().to_string()]);
-        flags.chain(self.example_zones.then(|| "--example-zones".to_owned())).collect()
+        flags.chain(self.example_flag().map(str::to_owned)).collect()
     }
 
-    /// Whether `--example-zones` is given.
-    pub fn wants_example_zones(&self) -> bool {
-        self.example_zones
+    /// The flag that asks for example nodes, if one is given.
+    pub(super) fn example_flag(&self) -> Option<&'static str> {
+        let zones = self.example_zones.then_some("--example-zones");
+        zones.or(self.example_hosts.then_some("--example-hosts"))
+    }
+
+    /// Whether example nodes have zones.
+    pub(super) fn has_zones(&self) -> bool {
+        !self.example_hosts
     }
 
     /// The cluster that `read` returns, with the pods of the manifests. `is_named` is whether a
@@ -59,12 +68,13 @@ impl ManifestArgs {
         let options = ManifestOptions { presets: &presets, namespace, is_strict: false };
         let input = Input::of_manifests(path, options).context("--manifests")?;
         let rendered = rendered(input, options).context("--manifests")?;
-        let cluster = if !(rendered.nodes.is_empty() || is_named || self.example_zones) {
+        let is_example = self.example_flag().is_some();
+        let cluster = if !(rendered.nodes.is_empty() || is_named || is_example) {
             let mut objects = Objects::default();
             objects.nodes.clone_from(&rendered.nodes);
             Cluster::new(objects, Vec::new())
-        } else if self.example_zones || !(is_named || has_kubeconfig()) {
-            example_cluster(&rendered)
+        } else if is_example || !(is_named || has_kubeconfig()) {
+            example_cluster(&rendered, self.has_zones())
         } else {
             let cluster = read()?;
             warn_if_unserved(&rendered, &cluster);
@@ -78,7 +88,7 @@ impl ManifestArgs {
 
     /// Says that the nodes are made up, unless the user has asked for that.
     pub fn warn_of_example_zones(&self) {
-        match (self.example_zones, has_kubeconfig()) {
+        match (self.example_flag().is_some(), has_kubeconfig()) {
             (true, _) => {}
             (false, false) => {
                 warn(format_args!("there is no kubeconfig, so the pods go to three example zones"));
@@ -94,14 +104,15 @@ impl ManifestArgs {
 pub(super) fn on_example_nodes(
     input: Input,
     options: ManifestOptions<'_>,
+    has_zones: bool,
 ) -> anyhow::Result<Cluster> {
     let rendered = rendered(input, options)?;
-    installed(example_cluster(&rendered), rendered)
+    installed(example_cluster(&rendered, has_zones), rendered)
 }
 
-fn example_cluster(rendered: &Objects) -> Cluster {
+fn example_cluster(rendered: &Objects, has_zones: bool) -> Cluster {
     let mut objects = Objects::default();
-    objects.nodes = example_nodes(rendered);
+    objects.nodes = example_nodes(rendered, has_zones);
     objects.gaps.has_example_nodes = true;
     objects.gaps.selected = selected_labels(rendered).into_iter().map(|it| it.1.into()).collect();
     Cluster::new(objects, Vec::new())

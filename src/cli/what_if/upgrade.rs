@@ -65,7 +65,9 @@ pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
         ),
         false => "To fail if data would be lost, add --fail-on lost-data.".to_owned(),
     });
-    let text = || upgrade_text(&report, hint.as_deref(), args.verbose, &screen()) + caveat;
+    let invocation = &scope.invocation();
+    let text =
+        || upgrade_text(&report, hint.as_deref(), args.verbose, invocation, &screen()) + caveat;
     Versioned { schema: SCHEMA, report: &report }.print(*output, text)?;
     if let Some(hint) = hint.filter(|_| !fails && !matches!(output, Format::Text)) {
         warn(format_args!("{hint}"));

@@ -11,7 +11,10 @@ pub(super) const ELASTICSEARCH: Engine = Engine {
     title: "Elasticsearch, OpenSearch",
     images: &["elasticsearch", "elasticsearch-oss", "opensearch"],
     check: Check::Get(9200, "/_cat/shards"),
-    awareness: Some("set cluster.routing.allocation.awareness.attributes to the zone"),
+    awareness: Some(
+        "give each node its node.attr.zone, and add zone to \
+         cluster.routing.allocation.awareness.attributes (under ECK, beside k8s_node_name)",
+    ),
     suffixes: GROUPS,
     needs,
     ..engine(Restart::ReadyEarly)

@@ -2,8 +2,7 @@
 //! so is one in a workload of a file that the user has named. In a folder, templates and broken
 //! workloads are named as not judged. Any other flaw is a warning.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+use std::cell::Cell;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -12,32 +11,25 @@ use serde_json::{Value, json};
 use strsim::damerau_levenshtein;
 
 use super::autoscalers::raise_to_minimums;
-use super::overlays::{Overlays, has_deciding_variable, is_kustomization, unrendered};
+use super::definitions::{Definition, Definitions, Identity};
+use super::overlays::{Origin, Overlays, has_deciding_variable, is_kustomization, unrendered};
+use super::releases::{Releases, is_rendered};
 use super::sources::{Opened, list_files};
 use super::{
     Dump, InputError, MANIFESTS, Piped, ending, first_few, invalid, read_dumps, read_text,
 };
 use crate::api::decode::{
-    BrokenWorkload, DecodeError, Document, InputGaps, Objects, TextLocation, decode_document,
-    documents, is_malformed,
+    BrokenWorkload, DecodeError, Document, InputGaps, Objects, Renderer, TextLocation,
+    decode_document, documents, is_malformed, object_name,
 };
 use crate::api::{CustomResource, FieldProblem, from_value};
 use crate::groups::{Preset, is_kind_of_servers, suggests_database};
-use crate::model::quoted;
+use crate::model::{Place, quoted};
 
-/// The groups and kinds of the resources that stand for a chart or an application.
-const RELEASES: [(&str, &str); 5] = [
-    ("argoproj.io", "Application"),
-    ("argoproj.io", "ApplicationSet"),
-    ("helm.cattle.io", "HelmChart"),
-    ("helm.toolkit.fluxcd.io", "HelmRelease"),
-    ("template.openshift.io", "Template"),
-];
+/// The ends of the labels for zones, and the field by which ECK uses them.
+const ZONE_WORDS: [&str; 2] = ["kubernetes.io/zone", "zoneAwareness:"];
 /// How much of a file that is no text is searched for a policy.
 const SEARCHED_BYTES_MAX: u64 = 1 << 20;
-
-/// The group, kind, namespace and name of an object.
-type Identity = [String; 4];
 
 #[derive(Clone, Copy)]
 pub(crate) struct ManifestOptions<'a> {
@@ -49,18 +41,10 @@ pub(crate) struct ManifestOptions<'a> {
     pub is_strict: bool,
 }
 
-/// One definition of an object.
-struct Definition {
-    file: PathBuf,
-    place: TextLocation,
-    value: Value,
-    /// Whether it can have the members of a database.
-    has_members: bool,
-}
-
 /// A file that defines a database, a policy or a StorageClass.
 struct Sighting {
     file: PathBuf,
+    place: Place,
     identity: Identity,
 }
 
@@ -73,9 +57,8 @@ struct Reader<'a> {
     overlays: Overlays,
     /// The folders of Helm charts.
     charts: Vec<PathBuf>,
-    definitions: Vec<Definition>,
-    /// The index of each of the `definitions`.
-    known: BTreeMap<Identity, usize>,
+    releases: Releases,
+    definitions: Definitions,
     databases: Vec<Sighting>,
     policies: Vec<Sighting>,
     classes: Vec<Sighting>,
@@ -102,8 +85,8 @@ pub(crate) fn read_manifests(
         is_in_folder: false,
         overlays: Overlays::default(),
         charts: Vec::new(),
-        definitions: Vec::new(),
-        known: BTreeMap::new(),
+        releases: Releases::default(),
+        definitions: Definitions::default(),
         databases: Vec::new(),
         policies: Vec::new(),
         classes: Vec::new(),
@@ -148,10 +131,10 @@ impl Reader<'_> {
         if text.trim().is_empty() {
             self.warnings.push(format!("objects may be missing: {} is empty", file.display()));
         }
-        let definitions = self.definitions.len();
+        let definitions = self.definitions.all.len();
         let flaws = self.flaws.len();
         self.add_text(file, text)?;
-        let has_objects = self.definitions[definitions..].iter().any(|it| !it.value.is_null());
+        let has_objects = self.definitions.all[definitions..].iter().any(|it| !it.value.is_null());
         match has_objects || self.flaws.len() == flaws {
             true => Ok(()),
             false => Err(self.flaws.swap_remove(flaws)),
@@ -161,8 +144,10 @@ impl Reader<'_> {
     fn add_folder(&mut self, folder: &Path) -> Result<(), InputError> {
         let mut files = Vec::new();
         list_files(folder, 0, &mut files)?;
-        let helmfiles = files.extract_if(.., |file| file_name(file).starts_with("helmfile."));
-        self.gaps.charts.extend(helmfiles.map(|file| file.display().to_string()));
+        for file in files.extract_if(.., |file| file_name(file).starts_with("helmfile.")) {
+            let name = file.display().to_string();
+            self.gaps.add_chart(&name, Place::new(&file, 1), Renderer::Helmfile);
+        }
         // A pipe or a device would block.
         files.retain(|file| {
             (MANIFESTS.contains(&&*ending(file)) || file.ends_with("Kustomization"))
@@ -172,32 +157,14 @@ impl Reader<'_> {
             return Err(InputError::NoFiles { path: folder.to_owned() });
         }
 
-        let text_of = |file: &Path| {
-            let is_inside = file.is_file()
-                && file.canonicalize().ok()?.starts_with(folder.canonicalize().ok()?);
-            is_inside.then(|| read_text(file).ok()).flatten()
-        };
         for file in files.extract_if(.., |file| is_kustomization(file) && !is_of_flux(file)) {
-            let Some(text) = text_of(&file) else {
-                self.overlays.add_unreadable();
-                continue;
-            };
-            for fields in documents(&text).0.into_iter().map(|document| document.value) {
-                match fields {
-                    Ok(fields) => {
-                        self.gaps.charts.extend(unrendered(&fields).map(str::to_owned));
-                        self.overlays.add_kustomization(&file, &fields, text_of);
-                    }
-                    Err(error) => {
-                        self.overlays.add_unreadable();
-                        self.flaws.push(invalid(&file, Box::new(error)));
-                    }
-                }
-            }
+            self.add_kustomization(&file, folder);
         }
-        let charts = files.extract_if(.., |file| file.ends_with("Chart.yaml"));
-        self.charts.extend(charts.filter_map(|file| Some(file.parent()?.to_owned())));
-        self.gaps.charts.extend(self.charts.iter().map(|chart| file_name(chart)));
+        for file in files.extract_if(.., |file| file.ends_with("Chart.yaml")) {
+            let Some(chart) = file.parent() else { continue };
+            self.gaps.add_chart(&file_name(chart), Place::new(&file, 1), Renderer::Helm);
+            self.charts.push(chart.to_owned());
+        }
 
         files.retain(|file| !self.overlays.is_patch(file));
         for file in files {
@@ -210,8 +177,49 @@ impl Reader<'_> {
         Ok(())
     }
 
+    /// It can name only files in `folder`.
+    fn add_kustomization(&mut self, file: &Path, folder: &Path) {
+        let names_zones = Cell::new(false);
+        let text_of = |file: &Path| {
+            let is_inside = file.is_file()
+                && file.canonicalize().ok()?.starts_with(folder.canonicalize().ok()?);
+            let text = is_inside.then(|| read_text(file).ok())??;
+            names_zones.set(names_zones.get() || has_zone(&text));
+            Some(text)
+        };
+        self.gaps.renderers.insert(Renderer::Kustomize);
+        let Some(text) = text_of(file) else {
+            return self.overlays.add_unreadable(Place::new(file, 1));
+        };
+        for document in &documents(&text).0 {
+            let origin = Origin { file, document };
+            match &document.value {
+                Ok(fields) => {
+                    for (name, place) in unrendered(origin, fields) {
+                        self.gaps.add_chart(name, place, Renderer::Kustomize);
+                    }
+                    self.overlays.add_kustomization(origin, fields, text_of);
+                }
+                Err(error) => {
+                    self.overlays.add_unreadable(document.start(file));
+                    self.flaws.push(invalid(file, Box::new(error.clone())));
+                }
+            }
+        }
+        self.gaps.names_zones |= names_zones.get();
+    }
+
     fn add_text(&mut self, file: &Path, text: &str) -> Result<(), InputError> {
         let (documents, messages) = documents(text);
+        // A repository also has the files of other programs.
+        let is_foreign = |it: &Document<'_>| !it.is_manifest() && !is_policy(it);
+        if self.is_in_folder && documents.iter().all(is_foreign) {
+            return Ok(());
+        }
+        // A definition only describes the label.
+        let mut objects =
+            documents.iter().filter(|it| it.field("kind") != "CustomResourceDefinition");
+        self.gaps.names_zones |= has_zone(text) && objects.any(|it| has_zone(it.text));
         for (number, line) in messages {
             self.warnings.push(format!(
                 "{}: skipped line {number}: {}",
@@ -227,7 +235,7 @@ impl Reader<'_> {
                 Ok(value)
             });
             match checked {
-                Ok(value) => self.add_object(file, &document, value)?,
+                Ok(value) => self.add_object(file, &document, value),
                 Err(error) => self.add_flaw(file, &document, error)?,
             }
         }
@@ -270,19 +278,18 @@ impl Reader<'_> {
             .filter(|it| is_invalid || distance(it) == 0)
     }
 
-    fn add_object(
-        &mut self,
-        file: &Path,
-        document: &Document<'_>,
-        mut value: Value,
-    ) -> Result<(), InputError> {
+    fn add_object(&mut self, file: &Path, document: &Document<'_>, mut value: Value) {
         let [group, kind] = [document.group(), document.field("kind")];
         let name = value["metadata"]["name"].as_str().unwrap_or_default().to_owned();
-        if RELEASES.contains(&(group, kind)) {
-            self.gaps.charts.insert(name.clone());
-        }
+        let place = document.start(file);
+        let has_members = self.has_members(document);
+        let has_pods = has_members || ["DaemonSet", "Deployment"].contains(&kind);
+        self.releases.add(group, &value, has_pods, &place);
         if group.ends_with("fluxcd.io") || group == "argoproj.io" {
-            self.overlays.add_resource(&value["spec"]);
+            self.overlays.add_resource(Origin { file, document }, &value["spec"]);
+        }
+        if group == "kustomize.toolkit.fluxcd.io" {
+            self.gaps.renderers.insert(Renderer::Flux);
         }
         let namespace = self.overlays.namespace_of(file).or(self.namespace);
         if let Some((fields, namespace)) =
@@ -291,61 +298,26 @@ impl Reader<'_> {
             fields.entry("namespace").or_insert_with(|| json!(namespace));
         }
 
-        let has_members = self.has_members(document);
         let namespace = value["metadata"]["namespace"].as_str().unwrap_or("default");
         if has_members && has_deciding_variable(&value) {
-            self.gaps.overlaid.insert([kind, namespace, &name].map(Into::into));
+            self.gaps.overlay(object_name(kind, namespace, &name), vec![place.clone()], false);
         }
         let identity = [group, kind, namespace, &name].map(str::to_owned);
-        let sighting = || Sighting { file: file.to_owned(), identity: identity.clone() };
-        self.databases.extend(has_members.then(sighting));
-        self.policies.extend(is_policy(document).then(sighting));
-        self.classes.extend((kind == "StorageClass").then(sighting));
-        let is_of_drains = !self.is_strict && ["Deployment", "PodDisruptionBudget"].contains(&kind);
-        self.of_drains.extend(is_of_drains.then(sighting));
-        let place = document.place.clone();
-        let new = Definition { file: file.to_owned(), place, value, has_members };
-        match self.known.entry(identity) {
-            Entry::Occupied(entry) if !name.is_empty() => {
-                let index = *entry.get();
-                return self.add_again(index, new, is_policy(document));
-            }
-            entry => _ = entry.or_insert(self.definitions.len()),
+        let is_policy = is_policy(document);
+        if self.is_in_folder || !is_rendered(&value) {
+            let sighting =
+                || Sighting { file: file.into(), place: place.clone(), identity: identity.clone() };
+            self.databases.extend(has_members.then(sighting));
+            self.policies.extend(is_policy.then(sighting));
+            self.classes.extend((kind == "StorageClass").then(sighting));
+            let is_of_drains = ["Deployment", "PodDisruptionBudget"].contains(&kind);
+            self.of_drains.extend((is_of_drains && !self.is_strict).then(sighting));
         }
-        self.definitions.push(new);
-        Ok(())
-    }
-
-    /// Overlays and clusters define the same object. The longest definition is the most complete.
-    fn add_again(
-        &mut self,
-        index: usize,
-        new: Definition,
-        is_policy: bool,
-    ) -> Result<(), InputError> {
-        let old = &mut self.definitions[index];
-        if old.value["spec"] == new.value["spec"] {
-            return Ok(());
-        }
-        let [kind, name] = [&new.value["kind"], &new.value["metadata"]["name"]];
-        let [kind, name] = [kind, name].map(|value| value.as_str().unwrap_or_default());
-        let differs = format!(
-            "{kind} {name} differs between {} and {}",
-            old.file.display(),
-            new.file.display()
-        );
-        if is_policy {
-            self.gaps.policies.push(differs.clone());
-        }
-        if is_policy || old.has_members || new.has_members {
-            self.warnings.push(differs);
-            let namespace = new.value["metadata"]["namespace"].as_str().unwrap_or("default");
-            self.gaps.overlaid.insert([kind, namespace, name].map(Into::into));
-        }
-        if new.value.to_string().len() > old.value.to_string().len() {
-            *old = new;
-        }
-        Ok(())
+        let location = document.place.clone();
+        let file = file.to_owned();
+        let places = vec![place];
+        let new = Definition { identity, file, location, places, value, has_members, is_policy };
+        self.warnings.extend(self.definitions.add(new, &mut self.gaps));
     }
 
     fn add_flaw(
@@ -366,19 +338,21 @@ impl Reader<'_> {
             return Err(error);
         }
 
+        let place = document.start(file);
         let is_in_chart = self.charts.iter().any(|chart| file.starts_with(chart));
         let is_workload = ["Deployment", "StatefulSet"].contains(&kind);
         if may_be_broken && !document.is_template() && (matters || is_workload) {
             let name = format!("{kind} in {}", file.display());
-            self.gaps.broken.push(BrokenWorkload { name, cause, may_be_database: matters });
+            let places = vec![place];
+            self.gaps.broken.push(BrokenWorkload { name, cause, may_be_database: matters, places });
             return Ok(());
         }
         if is_policy(document) {
-            self.gaps.policies.push(error.to_string());
+            self.gaps.policies.push((error.to_string(), vec![place]));
         } else if matters && !(is_workload && (is_in_chart || !names_database(document))) {
-            self.gaps.templates.push((kind.to_owned(), file.display().to_string()));
+            self.gaps.templates.push((kind.to_owned(), place));
         } else if matters && !is_in_chart {
-            self.gaps.charts.insert(file.display().to_string());
+            self.gaps.add_chart(&file.display().to_string(), place, Renderer::Helm);
         }
         // The note about its chart covers a template.
         if !is_in_chart {
@@ -399,34 +373,39 @@ impl Reader<'_> {
 
     /// Notes the databases that an overlay changes, also through a policy or a StorageClass.
     fn note_overlays(&mut self) {
-        let is_changed = |Sighting { file, identity: [_, kind, _, name] }: &Sighting| {
+        let patches = |Sighting { file, identity: [_, kind, _, name], .. }: &Sighting| {
             self.overlays.changes(file, kind, name)
         };
-        let changes_all = self.policies.iter().chain(&self.classes).any(is_changed);
-        for Sighting { identity, .. } in self.of_drains.iter().filter(|it| is_changed(it)) {
-            let [_, kind, namespace, name] = identity;
-            self.gaps.overlaid.insert([kind, namespace, name].map(|it| it.as_str().into()));
+        let name = |[_, kind, namespace, name]: &Identity| object_name(kind, namespace, name);
+        let of_all = Vec::from_iter(self.policies.iter().chain(&self.classes).flat_map(patches));
+        for sighting in &self.of_drains {
+            self.gaps.overlay(name(&sighting.identity), patches(sighting), false);
         }
         for database in &self.databases {
-            let [_, kind, namespace, name] = &database.identity;
-            let comes_along = |Sighting { file, identity: [_, _, own, _] }: &Sighting| {
-                own != namespace && self.overlays.joins([file, &database.file])
+            let comes_along = |policy: &&Sighting| {
+                policy.identity[2] != database.identity[2]
+                    && self.overlays.joins([&policy.file, &database.file])
             };
-            if changes_all || is_changed(database) || self.policies.iter().any(comes_along) {
-                self.gaps.overlaid.insert([kind, namespace, name].map(|it| it.as_str().into()));
-            }
+            let policies = self.policies.iter().filter(comes_along).map(|it| it.place.clone());
+            let causes = [patches(database), of_all.clone(), policies.collect()].concat();
+            self.gaps.overlay(name(&database.identity), causes, false);
         }
     }
 
     fn finish(mut self, path: &Path) -> Result<Dump, InputError> {
         self.note_overlays();
+        for release in self.releases.unrendered() {
+            self.gaps.add_chart(&release.name, release.place.clone(), release.renderer);
+        }
+        self.gaps.places = self.definitions.places();
         if !self.is_strict {
-            raise_to_minimums(self.definitions.iter_mut().map(|it| &mut it.value).collect());
+            raise_to_minimums(self.definitions.all.iter_mut().map(|it| &mut it.value).collect());
         }
         let mut objects = self.archived;
-        for Definition { file, place, value, .. } in self.definitions {
+        for Definition { file, location, places, value, .. } in self.definitions.all {
             let mut decoded =
-                decode_document(&value, place).map_err(|it| invalid(&file, it.into()))?;
+                decode_document(&value, location).map_err(|it| invalid(&file, it.into()))?;
+            decoded.objects.gaps.policies.iter_mut().for_each(|it| it.1.clone_from(&places));
             let warnings = decoded.warnings.iter();
             self.warnings.extend(warnings.map(|text| format!("{}: {text}", file.display())));
             decoded.objects.set_source(&file.to_string_lossy());
@@ -443,6 +422,12 @@ impl Reader<'_> {
         warnings.extend(first_few(self.flaws.iter().map(|it| format!("skipped {it}")).collect()));
         Ok(Dump { objects, warnings })
     }
+}
+
+/// Whether a text names a zone outside of its comments.
+fn has_zone(text: &str) -> bool {
+    let has = |text: &str| ZONE_WORDS.iter().any(|word| text.contains(word));
+    has(text) && text.lines().filter_map(|line| line.split('#').next()).any(has)
 }
 
 /// Flux has a resource of the same name, and some repositories call its file so.

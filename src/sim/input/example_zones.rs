@@ -20,7 +20,8 @@ const MEMORY: i64 = 2 << 40;
 const PODS: i64 = 250;
 
 /// Three zones of empty nodes with room for these manifests, and with the labels that they select.
-pub(crate) fn example_nodes(rendered: &Objects) -> Vec<api::Node> {
+/// Without `has_zones`, they are the same nodes without their zones.
+pub(crate) fn example_nodes(rendered: &Objects, has_zones: bool) -> Vec<api::Node> {
     let replicas = rendered.stateful_sets.iter().map(|set| set.spec.replicas.unwrap_or(1));
     let largest = replicas.max().and_then(|count| usize::try_from(count).ok()).unwrap_or(0);
     let hosts = largest.div_ceil(EXAMPLE_ZONES.len()).clamp(EXAMPLE_HOSTS_MIN, EXAMPLE_HOSTS_MAX);
@@ -39,13 +40,17 @@ pub(crate) fn example_nodes(rendered: &Objects) -> Vec<api::Node> {
     // The hosts that the manifests name go to the zones in turn.
     let named = selected.iter().filter(|(key, _)| *key == HOST).map(|(_, host)| *host);
     let named: BTreeSet<&str> = named.collect();
-    let examples =
-        zones.iter().flat_map(|zone| (1..=hosts).map(move |host| (*zone, format!("{zone}{host}"))));
+    let examples = zones.iter().flat_map(|zone| (1..=hosts).map(move |host| (*zone, host)));
+    let examples = examples.zip(1_usize..).map(|((zone, host), number)| match has_zones {
+        true => (zone, format!("{zone}{host}")),
+        false => (zone, number.to_string()),
+    });
     let examples = examples.filter(|(_, name)| !named.contains(&**name));
     let own = zones.iter().copied().cycle().zip(named.iter().map(ToString::to_string));
     let nodes = examples.chain(own).filter_map(|(zone, name)| {
         let mut labels: BTreeMap<&str, &str> = selected.iter().copied().collect();
-        labels.extend([(HOST, &*name), (ZONE, zone)]);
+        labels.insert(HOST, &name);
+        labels.extend(has_zones.then_some((ZONE, zone)));
         let metadata = json!({"name": name, "labels": labels});
         api::from_value(&json!({"metadata": metadata, "status": {"allocatable": room}})).ok()
     });

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use thiserror::Error;
 
-use crate::api::decode::{BrokenWorkload, has_variable};
+use crate::api::decode::{BrokenWorkload, has_variable, object_name};
 use crate::api::operators::{Members, OperatorBudgets, members, text};
 use crate::api::{self, CustomResource, FieldProblem, Object, Objects};
 use crate::groups::{Preset, is_kind_of_servers, is_known_kind};
@@ -62,9 +62,8 @@ pub(super) fn derive_workloads(
         let all = members(&resource.group, object, beside);
         let warnings = all.iter().flat_map(|members| &members.warning);
         objects.mistakes.extend(warnings.map(|text| format!("{}: {text}", name(resource))));
-        let meta = &resource.metadata;
-        let identity = [&resource.kind, &meta.namespace, &meta.name].map(Str::clone);
-        let is_overlaid = objects.gaps.overlaid.contains(&identity);
+        let overlay = objects.gaps.overlaid.get(&name(resource));
+        let is_overlaid = overlay.is_some_and(|it| !it.always_blocks);
         objects.gaps.budgets.extend(all.iter().map(|members| {
             let budgets = if is_overlaid { OperatorBudgets::Unknown } else { members.budgets };
             (uid_of_set(resource, &members.name), budgets)
@@ -116,7 +115,8 @@ fn remove_broken(objects: &mut Objects, resources: BTreeMap<String, String>) {
     let Objects { custom_resources, stateful_sets, deployments, gaps, .. } = objects;
     custom_resources.retain(|resource| !resources.contains_key(&name(resource)));
     let mut note = |name, cause, may_be_database| {
-        gaps.broken.push(BrokenWorkload { name, cause, may_be_database });
+        let places = gaps.places.get(&name).cloned().unwrap_or_default();
+        gaps.broken.push(BrokenWorkload { name, cause, may_be_database, places });
     };
     resources.into_iter().for_each(|(name, cause)| note(name, cause, true));
     stateful_sets.retain(|set| {
@@ -240,5 +240,5 @@ fn has_size(value: &Value) -> bool {
 }
 
 fn name(resource: &CustomResource) -> String {
-    format!("{} {}", resource.kind, resource.key())
+    object_name(&resource.kind, &resource.metadata.namespace, &resource.metadata.name)
 }

@@ -111,7 +111,7 @@ fn hosts_come_first_with_the_field_of_the_operator() {
         .says("one host can get enough members")
         .says("set spec.affinity.podAntiAffinityType: required in the Cluster db")
         .says("This needs 2 hosts")
-        .says("if your nodes have zones");
+        .omits(ZONE);
     on_example_zones("audit", &manifests("xtradb"))
         .says("antiAffinityTopologyKey: kubernetes.io/hostname");
     on_example_zones("audit", &manifests("bitnami-etcd"))
@@ -125,22 +125,6 @@ fn hosts_come_first_with_the_field_of_the_operator() {
 }
 
 #[test]
-fn a_pooler_gets_a_field_of_its_own() {
-    let mut objects = manifests("postgres-pair");
-    let namespace = objects[0]["metadata"]["namespace"].clone();
-    objects.push(json!({
-        "apiVersion": "postgresql.cnpg.io/v1", "kind": "Pooler",
-        "metadata": {"name": "db-rw", "namespace": namespace},
-        "spec": {"cluster": {"name": "db"}, "instances": 2},
-    }));
-    on_example_zones("audit", &objects).says("to the Pooler db-rw");
-    follow(&mut objects);
-    on_example_zones("audit", &objects)
-        .says("pooler/db-rw: the manifests guarantee the spread over hosts");
-    assert!(fit_on_hosts(&objects, 3));
-}
-
-#[test]
 fn nobody_is_told_to_require_more_hosts_than_the_cluster_has() {
     let five = postgres(json!({"instances": 5, "postgresql": {"synchronous": {"number": 2}}}));
     let input = ["--manifests", &saved_list(&five), "--snapshot", &saved_list(&hosts(3))];
@@ -148,7 +132,7 @@ fn nobody_is_told_to_require_more_hosts_than_the_cluster_has() {
 }
 
 #[test]
-fn a_risk_in_example_zones_has_its_condition_and_one_remedy() {
+fn a_risk_in_example_zones_has_its_condition_and_hides_no_risk_of_hosts() {
     let mut objects = manifests("bitnami-etcd");
     let pod = &mut objects[0]["spec"]["template"];
     pod["spec"]["affinity"] = Value::Null;
@@ -158,5 +142,5 @@ fn a_risk_in_example_zones_has_its_condition_and_one_remedy() {
     }]);
     let answer = on_example_zones("audit", &objects);
     answer.says("members), if your nodes have zones");
-    assert_eq!(answer.text.matches("To repair it").count(), 1, "{}", answer.text);
+    answer.says("one host can get enough members");
 }

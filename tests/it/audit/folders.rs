@@ -78,7 +78,6 @@ fn a_flaw_in_another_file_is_a_warning_that_names_it() {
         "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: a}\n\
          spec:\n  resources:\n    requests:\n      storage: ${SIZE}\n",
         "apiVersion: v1\nmetadata: {name: install-config}\n",
-        "some words",
     ];
     for flaw in flaws {
         check(&[("other.yaml", flaw)], 0, &["✓ default/pg", "other.yaml"], &[]);

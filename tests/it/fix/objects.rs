@@ -71,8 +71,8 @@ fn remedy(case: &str, group: &str) -> Value {
 #[test]
 fn advice_names_the_object_of_the_user_and_a_field_that_it_has() {
     let kafka = remedy("26-strimzi-controllers-together", "streams/orders/controllers");
-    assert_eq!(kafka["resource"], "KafkaNodePool ctl");
-    assert_eq!(kafka["field"], "spec.template.pod.topologySpreadConstraints");
+    assert_eq!(kafka["resource"], "Kafka orders");
+    assert_eq!(kafka["field"], "spec.kafka.template.pod.topologySpreadConstraints");
     // No command shows whether a controller has caught up, so a person replaces it.
     let replace =
         "kubectl annotate --namespace streams pod/orders-ctl-1 strimzi.io/delete-pod-and-pvc=true";
@@ -156,7 +156,7 @@ fn values_of_a_chart_are_not_written_into_its_stateful_set() {
     dump.ask("plan --commands").omits("Retain");
     let answer = dump.ask("fix infra/chat --commands");
     answer.omits("Retain");
-    answer.says("chat-mongodb-arbiter (also in the values of its Helm chart");
+    answer.says("remove minAvailable (also in the values of its Helm chart");
 }
 
 #[test]

@@ -5,9 +5,9 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::{CHANGES, advise, movable};
-use crate::clusters::manifests::{on_example_zones, postgres};
-use crate::clusters::objects::{PATCH, autoscaled, crowded};
-use crate::command::{Dump, json, saved_folder};
+use crate::clusters::manifests::postgres;
+use crate::clusters::objects::{PATCH, autoscaled, crowded, hosts};
+use crate::command::{Dump, json, run, saved_folder, saved_list};
 
 #[test]
 fn only_a_rolling_update_gets_a_command_that_changes_the_template() {
@@ -25,7 +25,8 @@ fn only_a_rolling_update_gets_a_command_that_changes_the_template() {
 
 #[test]
 fn no_command_waits_for_a_uid_that_is_made_up() {
-    on_example_zones("fix db", &postgres(json!({}))).says("kubectl patch").omits(".metadata.uid");
+    let input = [saved_list(&postgres(json!({}))), saved_list(&hosts(3))];
+    run("fix db --manifests", &[&input[0], &input[1]]).says("kubectl patch").omits(".metadata.uid");
 }
 
 #[test]

@@ -14,9 +14,8 @@ use crate::analysis::words;
 use crate::groups::Engine;
 use crate::placement::{GroupStanding, State};
 use crate::safety::is_guarded;
-use crate::snapshot::{NodeIndex, NodeSet};
+use crate::snapshot::{Member, NodeIndex, NodeSet};
 
-pub(super) const SEE_AUDIT: &str = "see what quorate audit --verbose advises";
 /// The node labels of platforms whose upgrades replace or reimage the machines.
 const REPLACING: [(&str, &str); 7] = [
     ("cloud.google.com/gke-nodepool", "GKE"),
@@ -51,7 +50,7 @@ impl Upgrade<'_> {
         }
         self.add_empty_dirs(nodes, groups, &mut report);
         for name in view.snapshot().gaps.left_out() {
-            let obstacle = Obstacle::new(Kind::MayStop, name, LEFT_OUT, SEE_AUDIT);
+            let obstacle = Obstacle::of_audit(Kind::MayStop, name, LEFT_OUT);
             report.add(Obstacle { is_unjudged: true, ..obstacle }, &[]);
         }
         let mut add = |kind, object: String, because: &str, remedy: &str| {
@@ -94,7 +93,12 @@ impl Upgrade<'_> {
 
     /// Adds what may block a drain although the simulation does not show it. This comes last, so
     /// that a doubt does not hide a block of the same object that the simulation has found.
-    pub(super) fn add_doubts(&self, nodes: &[NodeIndex], report: &mut UpgradeReport) {
+    pub(super) fn add_doubts(
+        &self,
+        nodes: &[NodeIndex],
+        groups: &[GroupStanding<'_>],
+        report: &mut UpgradeReport,
+    ) {
         let view = self.question.view;
         let mut pods = nodes.iter().flat_map(|node| view.pods_on(*node));
         if let Some(warning) = LonghornCopies::of(view).warning(1)
@@ -104,10 +108,38 @@ impl Upgrade<'_> {
                 Obstacle::new(Kind::MayBlock, LONGHORN.into(), &warning, longhorn::REMEDY);
             report.add(Obstacle { is_of_longhorn: true, ..obstacle }, &[]);
         }
+        let budgets = BudgetIndex::new(self.question.budgets.unwrap_or_default(), view);
         if self.replace {
-            let budgets = BudgetIndex::new(self.question.budgets.unwrap_or_default(), view);
             nodes.iter().for_each(|node| karpenter::add_obstacles(view, &budgets, *node, report));
         }
+        let singles = groups.iter().filter(|group| group.size == 1);
+        for obstacle in singles.filter_map(|group| self.awaited_cordon(nodes, &budgets, group)) {
+            report.add(obstacle, &[]);
+        }
+    }
+
+    /// The obstacle of a single member that leaves only because its operator sees the cordon.
+    fn awaited_cordon(
+        &self,
+        nodes: &[NodeIndex],
+        budgets: &BudgetIndex<'_>,
+        group: &GroupStanding<'_>,
+    ) -> Option<Obstacle> {
+        let Member { pod, .. } = group.pods.voters().find(|it| nodes.contains(&it.node))?;
+        let owned = group.definition.remedy.of(&pod.labels).budget.as_ref();
+        let owned = owned.filter(|owned| owned.restarts_single)?;
+        let mut own = budgets.of_pod(&pod.uid).iter().map(|place| budgets.get(*place));
+        let budget = own.find(|it| !it.allowance.admits(pod))?;
+        let because = format!(
+            "{}. The operator restarts the pod only if your tool cordons the node",
+            budget.refusal(Some(&pod.key.name))
+        );
+        let question = self.question;
+        let remedies = Remedies::new(question.presets, question.pods, question.view.snapshot());
+        let more = remedies.tolerate(group).text;
+        let remedy = remedies.relax(group, owned, Some(more.into())).text;
+        let obstacle = Obstacle::new(Kind::MayBlock, budget.key().to_string(), &because, &remedy);
+        Some(Obstacle { database: Some(group.key.to_string()), ..obstacle })
     }
 
     /// Reports the databases on these nodes that keep their data in `emptyDir` volumes. A database

@@ -18,6 +18,7 @@ use rand::seq::SliceRandom;
 
 use self::moving::Rollout;
 pub(crate) use self::report::{Ending, Kind, Obstacle, UpgradeReport};
+use super::remedies::Remedies;
 use super::what_if::nodes_named;
 use super::{AuditQuestion, LossError};
 use crate::analysis::drain::derived::unknown_budgets;
@@ -94,7 +95,7 @@ impl Upgrade<'_> {
             order.shuffle(&mut chance);
         }
         report.orders_limited = report.orders < wanted;
-        self.add_doubts(&nodes, &mut report);
+        self.add_doubts(&nodes, groups, &mut report);
         if hung == report.orders {
             report.outcome = Ending::Hangs;
         } else if report.obstacles.iter().any(|obstacle| obstacle.kind.is_of_drain()) {
@@ -107,12 +108,16 @@ impl Upgrade<'_> {
         Ok(report)
     }
 
-    /// Notes which obstacles are accepted, and sorts them behind the others.
+    /// Notes the places of the obstacles, and which are accepted. Those come behind the others.
     fn accept(&self, groups: &[GroupStanding<'_>], report: &mut UpgradeReport) {
-        let AuditQuestion { view, accepted, .. } = *self.question;
+        let AuditQuestion { view, accepted, presets, pods, .. } = *self.question;
+        let remedies = Remedies::new(presets, pods, view.snapshot());
         let by_name: BTreeMap<_, _> = groups.iter().map(|it| (it.key.to_string(), it)).collect();
         for obstacle in &mut report.obstacles {
             let group = obstacle.database.as_ref().and_then(|name| by_name.get(name));
+            if obstacle.places.is_empty() {
+                obstacle.places = group.map(|it| remedies.places(it, None)).unwrap_or_default();
+            }
             let reason = group.and_then(|it| accepted.reason(view.snapshot(), it));
             let database = group.map(|it| it.key.database());
             let mut keys = std::iter::once(&obstacle.object).chain(&database);

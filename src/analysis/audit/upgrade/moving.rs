@@ -40,7 +40,8 @@ impl<'a> Rollout<'a> {
         seed: u64,
     ) -> Self {
         let presets = Catalogue::new(upgrade.question.presets).ok();
-        let cluster = Snapshot::from_objects(upgrade.objects, presets);
+        let mut cluster = Snapshot::from_objects(upgrade.objects, presets);
+        cluster.rendered.clone_from(&upgrade.question.view.snapshot().rendered);
         // Pods that are pending already compete for each node that returns.
         let pending = cluster.all_pods().filter(|pod| {
             pod.node_name.is_empty()

@@ -6,7 +6,10 @@ use serde::Serialize;
 
 use crate::analysis::drain::DrainedNode;
 use crate::analysis::present::Present;
-use crate::model::Str;
+use crate::model::{Place, Str};
+use crate::steps::Command;
+
+pub(super) const SEE_AUDIT: &str = "see what the audit advises";
 
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -62,6 +65,12 @@ pub(crate) struct Obstacle {
     pub database: Option<String>,
     pub because: String,
     pub remedy: String,
+    /// The command of Quorate that says more.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<Command>,
+    /// Where the manifests have the objects that the obstacle is about.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub places: Vec<Place>,
     /// The nodes whose drains, in this order, lead to the obstacle. Empty if the order does not
     /// matter.
     pub order: Vec<Str>,
@@ -105,6 +114,15 @@ impl Obstacle {
             remedy: remedy.into(),
             ..Self::default()
         }
+    }
+
+    /// An obstacle whose remedy only the audit knows.
+    pub(super) fn of_audit(kind: Kind, object: String, because: &str) -> Self {
+        Self::new(kind, object, because, SEE_AUDIT).with_audit()
+    }
+
+    pub(super) fn with_audit(self) -> Self {
+        Self { command: Some(Command::quorate("audit --verbose")), ..self }
     }
 }
 

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use super::super::blocked_nodes::{Blocked, findings};
 use super::super::remedies::Remedies;
-use super::hazards::{SEE_AUDIT, must_serve};
+use super::hazards::must_serve;
 use super::moving::{Rollout, belongs_to_node};
+use super::report::SEE_AUDIT;
 use super::{Kind, Obstacle, UpgradeReport};
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::{
@@ -17,6 +18,7 @@ use crate::analysis::words;
 use crate::model::Str;
 use crate::placement::GroupStanding;
 use crate::snapshot::{NodeIndex, PodInfo};
+use crate::steps::Command;
 
 /// How long a node is assumed to be down for its upgrade. The simulator's timelines assume the
 /// same.
@@ -64,9 +66,10 @@ impl Rollout<'_> {
             let groups = self.standing.affected_by(view, domains, std::slice::from_ref(pod));
             for group in groups.iter().filter(|it| it.serves().is_no()) {
                 let because = format!("{} gets no node again, so it stays down", pod.key.name);
-                let remedy = format!("to see why, run quorate what-if drain {}", pod.node_name);
-                report
-                    .add(Obstacle::new(Kind::Stops, group.key.to_string(), &because, &remedy), &[]);
+                let remedy = "see why the drain of its node leaves it pending";
+                let obstacle = Obstacle::new(Kind::Stops, group.key.to_string(), &because, remedy);
+                let command = Some(Command::quorate("what-if drain").operand(&pod.node_name));
+                report.add(Obstacle { command, ..obstacle }, &[]);
             }
         }
         steps
@@ -110,7 +113,7 @@ impl Rollout<'_> {
             drained.blocked.retain(|drain| drain.blocked_by != NO_CONTROLLER);
             for drain in &drained.blocked {
                 let held = held.next().filter(|_| !report.has(true, &drain.blocked_by));
-                report.add(self.explain(drain, held, &drains, &groups), order);
+                report.add(self.explain(drain, held, &drains, &groups, report), order);
             }
             if drained.is_stuck() {
                 let because = "the node is not ready, so its evicted pods stay Terminating";
@@ -133,6 +136,7 @@ impl Rollout<'_> {
         held: Option<Held>,
         drains: &Drains<'_>,
         groups: &[GroupStanding<'_>],
+        report: &UpgradeReport,
     ) -> Obstacle {
         let mut obstacle =
             Obstacle::new(Kind::Blocks, drain.blocked_by.clone(), &drain.because, MAKE_ROOM);
@@ -151,23 +155,36 @@ impl Rollout<'_> {
         };
         let missing = words::names(self.homeless().filter(holds_back).map(|pod| &pod.key.name));
 
+        let covered = held.budgets.iter().map(|place| drains.budgets.get(*place).pods());
+        let fit_apart = covered.max().unwrap_or(0) as usize <= today.nodes().present().len();
         let blocked = Blocked::new(drains, held, None);
         let remedies = Remedies::new(question.presets, question.pods, &self.cluster);
         let finding = findings(blocked.as_slice(), drains.budgets, groups, &remedies).pop();
         let Some((blocked, finding)) = blocked.zip(finding) else { return obstacle };
         obstacle.database = finding.group;
+        obstacle.places = finding.places;
         if !missing.is_empty() {
             obstacle.because += &format!(". An earlier drain has left {missing} without a node");
+            // No new node has the volume that was lost.
+            let mut losses = report.obstacles.iter().filter(|it| it.kind == Kind::LosesData);
+            if let Some(loss) = losses.find(|it| it.database == obstacle.database) {
+                obstacle.remedy.clone_from(&loss.remedy);
+            }
         } else if are_crowded {
             obstacle.because += ". An earlier drain has put several of them on this node";
-            obstacle.remedy += ", or give them required anti-affinity for hosts";
+            obstacle
+                .remedy
+                .extend(fit_apart.then_some(", or give them required anti-affinity for hosts"));
         } else {
             obstacle.because = blocked.drain.because;
             obstacle.remedy = match finding.remedy.text {
                 text if text.is_empty() => SEE_AUDIT.to_owned(),
-                text if finding.remedy.commands.is_empty() => text,
-                text => format!("{text}. For the command, run quorate audit --verbose"),
+                text if finding.remedy.commands.is_empty() || today.has_example_nodes() => {
+                    return Obstacle { remedy: text, ..obstacle };
+                }
+                text => format!("{text}. The audit has the command"),
             };
+            return obstacle.with_audit();
         }
         obstacle
     }
@@ -191,7 +208,7 @@ fn add_stops(
         let doubt = drain.may_stop.get(&name);
         if drain.already_down.contains(&name) {
             let because = "it is down before the drain, and loses another member";
-            report.add(Obstacle::new(Kind::Stops, name, because, SEE_AUDIT), order);
+            report.add(Obstacle::of_audit(Kind::Stops, name, because), order);
         } else if stops && !must_serve(group) {
             report.interrupted.insert(name);
         } else if let Some(needed) = drain.stopped_by.get(&name) {
@@ -203,7 +220,7 @@ fn add_stops(
             let remedy = "have all members ready, with a PodDisruptionBudget that lets only one go";
             report.add(Obstacle::new(Kind::Stops, name, because, remedy), order);
         } else if let Some(doubt) = doubt.filter(|_| must_serve(group)) {
-            report.add(Obstacle::new(Kind::MayStop, name, doubt, SEE_AUDIT), &[]);
+            report.add(Obstacle::of_audit(Kind::MayStop, name, doubt), &[]);
         } else if let Some(gap) = doubt.or(drain.unknown.get(&name)) {
             report.unknown.insert(name, gap.clone());
         }
