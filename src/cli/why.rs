@@ -14,8 +14,8 @@ use super::terminal::screen;
 use super::{Format, print, print_json, print_yaml};
 use crate::analysis::controllers::awaits_removal;
 use crate::analysis::explain::{
-    ClusterCopy, ExplainQuestion, Explanation, MissingPods, StoppedDatabase, down_reason,
-    explain_with_copy, refusal,
+    ClusterCopy, ExplainQuestion, Explanation, MissingPods, StoppedDatabase, added_in_outage,
+    down_reason, explain_with_copy, refusal,
 };
 use crate::api::{self, DEFAULT_SCHEDULER, Objects};
 use crate::config::{EffectiveConfiguration, EffectiveProfile};
@@ -125,12 +125,14 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let namespace = named.map(|pod| &*pod.metadata.namespace).or(namespace);
     let groups = ClusterStanding::of_namespace(&view, &domains, namespace).groups;
     let stopped = StoppedDatabase::among(&view, &groups);
+    let added = added_in_outage(&view, &groups);
     let explain = |pod: &api::Pod| {
         let mut report = schedulers.explain(&cluster, pod)?;
         report.connect(&invocation.connection());
         let is_own =
             |it: &&StoppedDatabase| report.groups.iter().any(|own| it.groups.contains(own));
         report.stopped = stopped.iter().filter(is_own).cloned().collect();
+        report.is_added = added.contains(&api::Object::key(pod));
         anyhow::Ok(report)
     };
 
@@ -168,7 +170,7 @@ fn print_all(
 ) -> anyhow::Result<()> {
     let invocation = args.scope.invocation();
     missing.iter_mut().for_each(|it| connect(&mut it.steps, &invocation.connection()));
-    pods.sort_by_key(|pod| pod.stopped.is_empty());
+    pods.sort_by_key(|pod| (pod.stopped.is_empty(), pod.awaits.is_some() || pod.is_added));
     match args.output {
         Format::Json => print_json(&WaitingReport::of(stopped, missing, pods))?,
         Format::Yaml => print_yaml(&WaitingReport::of(stopped, missing, pods))?,

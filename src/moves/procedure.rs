@@ -8,7 +8,7 @@ use super::placeholders::Placeholders;
 use super::{Move, volumes};
 use crate::groups::{Preset, ReplaceAction, Replacement, VerifiedBy, ordinal};
 use crate::model::Str;
-use crate::placement::{GroupStanding, Health};
+use crate::placement::{Gap, GroupStanding, Health};
 use crate::safety::{Blocker, Grant, Restriction, has_unknown_copies, is_lost};
 use crate::snapshot::{Member, View};
 use crate::steps::{Action, Brief, Command, Step, WAIT_MAX, by_hand};
@@ -257,9 +257,15 @@ impl Procedure<'_> {
             ),
         };
         let is_moved = self.replacement().is_some_and(|procedure| procedure.moves_data);
-        let warning =
-            (!is_moved).then_some("It starts without data, and copies it from the others");
-        with_warning(with_warning(text, warning), volumes::unknown_room(self.view, pod))
+        let doubt = self.group.gaps.iter().find(|gap| matches!(gap, Gap::Copies(_)));
+        let warning = (!is_moved).then(|| match doubt {
+            Some(gap) => format!(
+                "It starts without data, and the others may have no copy, because {gap}. Check \
+                 that first, or the database loses data"
+            ),
+            None => "It starts without data, and copies it from the others".to_owned(),
+        });
+        with_warning(with_warning(text, warning.as_deref()), volumes::unknown_room(self.view, pod))
     }
 
     fn why_manual(&self) -> Option<String> {

@@ -63,13 +63,15 @@ pub(crate) fn missing_pods_text(
 }
 
 /// All pods that wait or are down. Pods with the same cause are in one paragraph. Those of stopped
-/// databases come first. Otherwise, those that wait for another pod come last.
+/// databases come first. Otherwise, those that wait for another pod come last, after new
+/// members of a database whose old ones are down.
 pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Screen) -> String {
     let mut by_cause: BTreeMap<_, Vec<&Explanation>> = BTreeMap::new();
     for report in pods {
         let cause = report.unblock.first().map_or("", |change| &change.cause);
         // What is wrong with a node comes before its effect on the members that run elsewhere.
-        let state = (report.awaits.is_some(), report.down.is_some(), !report.is_stuck());
+        let state =
+            (report.awaits.is_some(), report.is_added, report.down.is_some(), !report.is_stuck());
         let key = (report.stopped.is_empty(), state, &*report.namespace, cause);
         by_cause.entry(key).or_default().push(report);
     }

@@ -44,7 +44,7 @@ pub(crate) use self::new_node::{ClusterCopy, renamed};
 pub(crate) use self::ranking::Avoided;
 use self::ranking::Ranking;
 pub(crate) use self::spread::SpreadCount;
-pub(crate) use self::stopped::StoppedDatabase;
+pub(crate) use self::stopped::{StoppedDatabase, added_in_outage};
 pub use self::suggestion::SuggestedChange;
 pub(crate) use self::taken::TakenDomains;
 pub use self::uncreated::refusal;
@@ -58,6 +58,7 @@ use crate::groups::Preset;
 use crate::model::Str;
 use crate::placement::{DownReason, FailureDomains, Topology};
 use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::steps::Action;
 
 /// The name and version of the report's JSON schema.
 const SCHEMA: &str = "quorate.dev/explain/v1";
@@ -119,6 +120,9 @@ pub struct Explanation {
     /// this one. It is set only if the first advice is about that wait.
     #[serde(skip)]
     pub(crate) awaits: Option<Str>,
+    /// Whether the pod is a new member of a database whose old members are down.
+    #[serde(skip)]
+    pub(crate) is_added: bool,
     /// What keeps the pod out of each zone.
     pub zones: Vec<Zone>,
     /// Why the node that a simulated scheduler has chosen is unsafe.
@@ -302,6 +306,7 @@ fn filters_and_scores(
         stopped: Vec::new(),
         warning: None,
         awaits: None,
+        is_added: false,
         zones: Explanation::zones(view, pod, verdicts, feasible),
         exposure: None,
         taken: TakenDomains::of(view, pod, verdicts, feasible),
@@ -320,12 +325,13 @@ fn suggestions(
     let Attempt { pod, feasible, .. } = attempt;
     let replay = Replay::new(question.view, question.framework, &question.objects.pods);
     let checked = |change: SuggestedChange| change.checked(question, &replay);
+    let is_later = uncreated::awaits_turn(question, pod);
     let uncreated = uncreated::change(question, pod, feasible.len()).or_else(|| {
         // If the dump has no StorageClasses, the filters refuse every pod with a new claim,
         // although it may really fit.
         let may_fit = !feasible.is_empty()
             || (pod.has_claims() && question.objects.storage_classes.is_empty());
-        uncreated::held_back(question, pod, feasible.len()).filter(|_| may_fit)
+        uncreated::held_back(question, pod, feasible.len()).filter(|_| may_fit || is_later)
     });
     let mut found: Vec<SuggestedChange> = match uncreated {
         Some(refused) => vec![checked(refused)],
@@ -367,7 +373,10 @@ fn for_nodes(
         let storage = claims::unusable(question, pod, &replay)
             .or_else(|| volumes::unavailable(question, pod, &replay));
         if let Some(change) = storage {
-            return vec![checked(change)];
+            // Do not send the reader to a claim that its StatefulSet has yet to create.
+            let only_looks = change.steps.iter().all(|step| step.action == Action::Inspect);
+            let is_early = only_looks && uncreated::awaits_turn(question, pod);
+            return Vec::from_iter((!is_early).then(|| checked(change)));
         }
         found.extend(spread::miscounted(question, pod, verdicts));
         if found.is_empty() {

@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use crate::model::{all_of, counted};
+use super::edit::exists;
+use crate::groups::predecessors;
+use crate::model::{PodKey, all_of, counted};
 use crate::placement::{Census, FailureDomains, GroupStanding, State, Topology};
 use crate::snapshot::{Overlay, PodInfo, View};
 
@@ -67,6 +69,25 @@ impl StoppedDatabase {
     }
 }
 
+/// The members that are being added to a database while old members are down. Placing
+/// them restores nothing, because they have no data.
+pub(crate) fn added_in_outage(view: &View<'_>, groups: &[GroupStanding<'_>]) -> BTreeSet<PodKey> {
+    let added = groups.iter().filter(|group| group.availability.lost > 0).filter_map(|group| {
+        let old = view.snapshot().established(&group.key, &group.pods, &group.definition, true)?;
+        let is_old = |pod: &PodInfo| {
+            old.group.members.contains_key(&pod.uid) || old.group.waiting.contains_key(&pod.uid)
+        };
+        let all = Vec::from_iter(group.pods.pods().chain(group.pods.waiting.values()));
+        let is_down = |pod: &PodInfo| {
+            group.availability.down.contains_key(&pod.uid)
+                || group.pods.waiting.contains_key(&pod.uid)
+        };
+        let new = all.iter().filter(|pod| !is_old(pod)).map(|pod| pod.key.clone());
+        all.iter().any(|pod| is_old(pod) && is_down(pod)).then(|| Vec::from_iter(new))
+    });
+    added.flatten().collect()
+}
+
 impl GonePeers {
     /// Returns the absent members if the pod's database would lack its quorum even with all running
     /// members ready, and None otherwise. `runs` says whether a member is running.
@@ -86,14 +107,22 @@ impl GonePeers {
             }
             let healed = view.with(healed);
             let group = GroupStanding::counted(&healed, &domains, &membership.key, &census)?;
-            (group.is_down() && group.serves().is_no()).then(|| Self::in_group(&group))?
+            (group.is_down() && group.serves().is_no())
+                .then(|| Self::in_group(&group, pod, &healed))?
         })
     }
 
-    fn in_group(group: &GroupStanding<'_>) -> Option<Self> {
+    /// None if all of them are only created once `pod` is ready.
+    fn in_group(group: &GroupStanding<'_>, pod: &PodInfo, view: &View<'_>) -> Option<Self> {
+        let follows = |other: &&Arc<PodInfo>| {
+            let mut earlier =
+                predecessors(&other.key, |set| view.snapshot().groups().starts_in_order(set));
+            !exists(other) && earlier.any(|key| key == pod.key)
+        };
+        let waiting = group.pods.waiting.values().filter(|other| !follows(other));
         let down = group.pods.voters().map(|member| &member.pod);
         let down = down.filter(|pod| group.availability.down.contains_key(&pod.uid));
-        let pods: BTreeSet<_> = down.chain(group.pods.waiting.values()).map(|it| &it.key).collect();
+        let pods: BTreeSet<_> = down.chain(waiting).map(|it| &it.key).collect();
         let first = pods.first().map_or_else(|| group.key.database(), ToString::to_string);
 
         let existing = group.placed as usize + group.pods.waiting.len();

@@ -50,7 +50,7 @@ pub(super) fn change(
     let is_tried = !exists(pod) && awaited(question, pod).is_none();
     let answer = refusal(&question.objects.events, question.pod).filter(|_| is_tried)?;
     let problem = answer.split_once(" is forbidden: ").map_or(answer, |(_, problem)| problem);
-    let (cause, steps) = quota(problem, pod, not_updated(question))
+    let (cause, steps) = quota(problem, pod, still_to_create(question))
         .or_else(|| priority_class(problem))
         .or_else(|| service_account(problem, pod))
         .map(|(cause, change, command)| (cause, vec![Step::patch(change, command)]))
@@ -97,6 +97,11 @@ pub(super) fn held_back(
     Some(SuggestedChange::new(IN_ORDER, cause, steps, nodes))
 }
 
+/// Whether the pod does not exist, because an earlier one is not ready.
+pub(super) fn awaits_turn(question: &ExplainQuestion<'_>, pod: &PodInfo) -> bool {
+    !exists(pod) && awaited(question, pod).is_some()
+}
+
 /// If the StatefulSet starts its pods in order, returns the pod that it waits for before it creates
 /// `pod`: among the earlier pods that are not ready, the one with the lowest ordinal.
 pub(super) fn awaited<'a>(question: &ExplainQuestion<'a>, pod: &PodInfo) -> Option<&'a Pod> {
@@ -110,13 +115,14 @@ pub(super) fn awaited<'a>(question: &ExplainQuestion<'a>, pod: &PodInfo) -> Opti
         .copied()
 }
 
-/// The number of pods that an update of the same StatefulSet has yet to replace.
-fn not_updated(question: &ExplainQuestion<'_>) -> usize {
+/// The number of other pods that the same controller has yet to create, or to replace in an update.
+fn still_to_create(question: &ExplainQuestion<'_>) -> usize {
     let own = &question.pod.metadata;
     let outdated = question.objects.pods.iter().filter(|other| {
         other.metadata.namespace == own.namespace
             && other.metadata.controller().map(|it| &it.name) == own.controller().map(|it| &it.name)
-            && question.view.snapshot().is_outdated(other)
+            && other.metadata.name != own.name
+            && (question.view.snapshot().is_outdated(other) || !exists(&PodInfo::of_object(other)))
     });
     outdated.count()
 }
@@ -125,8 +131,8 @@ fn not_updated(question: &ExplainQuestion<'_>) -> usize {
 type Found = (String, String, Command);
 
 /// Parses an error like `exceeded quota: NAME, requested: cpu=1,memory=2Gi, used: …, limited: …`,
-/// and advises a higher quota. It leaves room for `others` more pods, which the running update will
-/// replace next.
+/// and advises a higher quota. It leaves room for `others` more pods, which the controller
+/// will create next.
 fn quota(problem: &str, pod: &PodInfo, others: usize) -> Option<Found> {
     let (name, amounts) = problem.strip_prefix("exceeded quota: ")?.split_once(", requested: ")?;
     let (requested, amounts) = amounts.split_once(", used: ")?;

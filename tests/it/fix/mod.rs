@@ -1,6 +1,7 @@
 //! `quorate fix`.
 
 mod objects;
+mod operators;
 pub mod patches;
 pub mod reader;
 mod safety;

@@ -140,7 +140,7 @@ fn a_claim_that_does_not_exist_yet_gets_the_default_class() {
     dump.ask("why").says("CrashLoopBackOff").omits("is-default-class");
 
     dump.get("StorageClass", "zonal")["metadata"]["annotations"] = json!({});
-    dump.ask("why").says("no class is the default").says("all namespaces");
+    dump.ask("why shop/locks-1").says("zonal the default").says("all namespaces");
 
     dump.0.retain(|it| it["kind"] != "StorageClass");
     dump.ask("why").says("CrashLoopBackOff").omits("create a StorageClass");
