@@ -226,13 +226,10 @@ impl Scheduler {
         }
 
         let is_voter = || view.memberships(pod).iter().any(|membership| membership.voter);
-        if !node.is_not_ready() && is_voter() {
-            return true;
-        }
-
         let takes_pods = !node.is_not_ready() && !node.is_cordoned();
         let nodes = || reaching_claims_of(pod, view.nodes().present().clone(), &view);
-        has_volume(pod, &view) && (takes_pods || nodes().len() == 1)
+        (!node.is_not_ready() && is_voter())
+            || (has_volume(pod, &view) && (takes_pods || nodes().len() == 1))
     }
 
     /// How long to hold a pod's room after the pod is gone. None if no pod will reuse its volumes.

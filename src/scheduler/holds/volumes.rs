@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use super::hold::Hold;
-use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose::Volume};
+use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose::Move, Purpose::Volume};
 use crate::model::{Instant, Str};
 use crate::plugins::reaching_claims_of;
 use crate::plugins::usable::selected_node;
@@ -39,7 +39,7 @@ impl Scheduler {
     /// volume can take hours. After it, the hold lasts as long as a member waits for a node.
     pub(super) fn follow_volume(&self, hold: &mut Hold, now: Instant) -> Option<Instant> {
         let view = &self.cache.snapshot.view();
-        let HeldRoom { node, purpose, .. } = &hold.room;
+        let HeldRoom { member, node, purpose, .. } = &hold.room;
         let pod = hold.heir(&self.cache).filter(|pod| self.queue.get(&pod.uid).is_some())?;
         let binding = self.binder.get(&pod.uid).filter(|binding| !binding.claims.is_empty());
         let ordered_for = binding.map(|binding| &binding.node).or_else(|| selected_node(pod, view));
@@ -52,6 +52,9 @@ impl Scheduler {
         let stated = new_until(pod, view).map(|time| self.instant_of(time));
         // No claim names the node of a local volume, so only the hold knows a deleted one.
         let is_deleted = view.snapshot().node(node).is_none() && stated > Some(now);
+        // A finished move has left its pod nominated at the volume, whose claim can look old.
+        let is_over = *purpose == Move && !self.is_place_of_move(member, node);
+        let was_kept = was_kept || (is_over && pod.nominated_node == *node);
         let is_new = was_kept || is_deleted || node_of_new_volume(pod, view) == Some(node);
         let may_get = || ordered_for == Some(node) || self.binder.may_have_ordered(pod, view);
         let is_tied = is_new && (has_volume_on(pod, node, view) || may_get());

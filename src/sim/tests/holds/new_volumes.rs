@@ -81,6 +81,24 @@ fn a_hold_that_began_for_another_purpose_stays_for_the_volume() {
 }
 
 #[test]
+fn the_hold_of_a_finished_move_stays_although_the_claim_is_older_than_its_pod() {
+    let mut site = waiting_for_volume(|_| false);
+    site.change_purpose("Move");
+    site.taint("a1");
+    site.deliver_zonal();
+    let created = site.ago(3600);
+    let data = claim("data-0").class("disks").selected("a1").bound_to("disk").version("10");
+    site.see(Event::upsert(data.with(|it| it.metadata.creation_timestamp = created).build()));
+    let mut pod = site.api.pods().find(|it| it.metadata.name == "db-0").unwrap().clone();
+    pod.status.nominated_node_name = "a1".into();
+    let event = site.api.update(pod);
+    site.see(event);
+    site.change_leader();
+    site.pass(MINUTE);
+    assert_eq!(site.held_nodes(), ["a1"]);
+}
+
+#[test]
 fn a_hold_of_an_earlier_leader_outlasts_the_node_of_its_volume() {
     for is_deleted_first in [false, true] {
         let mut site = waiting_for_volume(|_| false);
