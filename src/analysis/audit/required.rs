@@ -17,7 +17,9 @@ use super::words;
 use crate::api::TopologySpreadConstraint;
 use crate::groups::{Applies, HostSwitch, MemberSelector, REQUIRED, Setting};
 use crate::model::{LabelSelector, Str, all_of, compile_optional};
-use crate::placement::{GroupStanding, HOST, ZONE};
+use crate::placement::{FailureDomains, GroupStanding, HOST, Topology, UnitKind, ZONE};
+use crate::plugins::growth::zone_of;
+use crate::safety::groups_of;
 use crate::snapshot::{Member, PodInfo};
 
 /// The most objects that the advice names if several need the same change.
@@ -71,20 +73,34 @@ impl Remedies<'_> {
                 if can_be_ours && !is_example { format!(". Or {ours}") } else { String::new() };
             rule.reworded(|text| format!("{text}{more}"))
         } else {
-            let word = words::level(level);
-            let apart = format!("give each member a {word} of its own by required anti-affinity");
-            let present =
-                group.levels.iter().find(|it| *it.key == *level).map_or(0, |it| it.domains);
-            let fits = present >= group.size || (level == HOST && is_example);
-            match (fits, can_be_ours) {
-                (true, true) => format!("{apart}, or {ours}"),
-                (true, false) => apart,
-                (false, true) => ours,
-                (false, false) => format!("require the spread over {level} for all members alike"),
-            }
-            .into()
+            self.without_field(group, level, can_be_ours.then_some(ours)).into()
         };
         self.if_nodes_have(level, remedy)
+    }
+
+    /// The advice if no known field takes a rule. `ours` is the way with Quorate, if there is one.
+    fn without_field(
+        &self,
+        group: &GroupStanding<'_>,
+        level: &str,
+        ours: Option<String>,
+    ) -> String {
+        let present = group.levels.iter().find(|it| *it.key == *level).map_or(0, |it| it.domains);
+        let fits = present >= group.size || (level == HOST && self.snapshot.gaps.has_example_nodes);
+        // If a field is known, its rule was left out for a reason.
+        let lacks_field = group.pods.voters().all(|member| {
+            self.setting(group, member, &self.template(group, member), Way::AntiAffinity).is_none()
+        });
+        let word = words::level(level);
+        let apart = format!("give each member a {word} of its own by required anti-affinity");
+        match (fits && lacks_field, ours) {
+            (true, Some(ours)) => format!("{apart}, or {ours}"),
+            (true, None) => apart,
+            (false, Some(ours)) => ours,
+            (false, None) => {
+                format!("add nodes until each {word} has room for its share, and ask again")
+            }
+        }
     }
 
     /// With example nodes, prefixes the advice with a condition such as "only if your nodes have
@@ -158,13 +174,19 @@ impl Remedies<'_> {
             .or_else(|| entries(Way::Constraint).filter(|all| is_real || is_harmless(all)))
     }
 
-    /// Whether the database may survive a zone only by the default spread of kube-scheduler. That
-    /// applies to the pods of one owner, and ends with their first constraint of any level.
+    /// Whether a group of this member may survive a zone only by the default spread of
+    /// kube-scheduler. That applies to the pods of one owner, and ends with their first constraint.
     fn needs_default_spread(&self, group: &GroupStanding<'_>, member: &Member) -> bool {
+        let view = &self.snapshot.view();
         let owner = &member.pod.template.owner;
+        let survives_zone = || {
+            let domains = &FailureDomains::of(view, &Topology::default());
+            let mut groups = groups_of(view, domains, &member.pod).into_iter();
+            groups.any(|it| it.levels.iter().all(|it| it.key != ZONE || it.lost_by.is_empty()))
+        };
         self.spec(member).is_none_or(|spec| spec.topology_spread_constraints.is_empty())
             && group.pods.voters().filter(|it| it.pod.template.owner == *owner).count() > 1
-            && group.levels.iter().all(|level| level.key != ZONE || level.lost_by.is_empty())
+            && survives_zone()
     }
 
     /// Returns the field and value that require this member's spread over `level`. Returns None if
@@ -201,16 +223,49 @@ impl Remedies<'_> {
         };
 
         let selected = if way == Way::Switch { 0 } else { self.count(member, &members) };
-        let others =
-            BTreeSet::from_iter(self.co_heirs(group, member).iter().map(|it| &it.pod.uid)).len();
-        let domains =
-            (way != Way::Constraint).then(|| selected.max(others).max(group.size as usize));
+        let selected = selected.max(group.size as usize);
+        let others = BTreeSet::from_iter(self.co_heirs(group, member).iter().map(|it| &it.pod.uid));
+        let pods = selected.max(others.len());
         // The real number of hosts behind example nodes is not known, and an autoscaler adds hosts.
-        let grows = level == HOST
-            && (self.snapshot.gaps.has_example_nodes || has_autoscaler(self.snapshot));
-        let present = group.levels.iter().find(|it| *it.key == *level)?.domains as usize;
-        let fits = grows || domains.is_none_or(|needed| needed <= present);
-        fits.then_some(Entry { member, way, place, setting, value, domains })
+        let grows = self.snapshot.gaps.has_example_nodes || has_autoscaler(self.snapshot);
+        let present = group.levels.iter().find(|it| *it.key == *level)?.domains.max(1) as usize;
+        let works = match way {
+            Way::Constraint => {
+                group.units.kind == UnitKind::Racks
+                    || selected.div_ceil(present) <= group.units.tolerance as usize
+            }
+            _ => (grows && level == HOST) || pods <= present,
+        };
+        let clashes =
+            !grows && self.has_rival(group, level, member) && !self.fit_in_zones(group, pods);
+        let domains = (way != Way::Constraint).then_some(pods);
+        (works && !clashes).then_some(Entry { member, way, place, setting, value, domains })
+    }
+
+    /// Whether a rule for `level` meets one for the other of hosts and zones. The member has that
+    /// rule already, or may get a rule for hosts from another group.
+    fn has_rival(&self, group: &GroupStanding<'_>, level: &str, member: &Member) -> bool {
+        if level == HOST {
+            return self.constraints(member, ZONE).next().is_some();
+        }
+        self.constraints(member, HOST).next().is_some()
+            || !member.pod.template.terms.required_anti_affinity.is_empty()
+            || self.snapshot.groups().of_known(&member.pod.uid).len() > 1
+            || !self.co_heirs(group, member).is_empty()
+    }
+
+    /// Whether so many pods can be spread evenly over both zones and hosts. With 3, 1 and 1 hosts,
+    /// the large zone takes only two pods, so five pods do not fit.
+    fn fit_in_zones(&self, group: &GroupStanding<'_>, pods: usize) -> bool {
+        let view = self.snapshot.view();
+        let mut zones: BTreeMap<Str, usize> = BTreeMap::new();
+        let per_host = pods.div_ceil(group.eligible.len().max(1));
+        group
+            .eligible
+            .iter()
+            .for_each(|it| *zones.entry(zone_of(it, &view)).or_default() += per_host);
+        let most = zones.values().min().map_or(0, |least| least + 1);
+        zones.values().map(|room| most.min(*room)).sum::<usize>() >= pods
     }
 
     /// The field of the object that takes anti-affinity or a constraint.

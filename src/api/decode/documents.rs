@@ -95,6 +95,13 @@ impl Document<'_> {
         Place { source: source.map(|it| it.trim().into()), ..Place::new(file, self.line) }
     }
 
+    /// The first line that has this text outside of a comment, or else the start.
+    pub(crate) fn line_with(&self, part: &str) -> usize {
+        let mut lines = (self.first_line..).zip(self.text.lines());
+        let has = |line: &str| line.contains(part) && has_more_than_marks(line);
+        lines.find(|(at, line)| *at >= self.line && has(line)).map_or(self.line, |(at, _)| at)
+    }
+
     /// The lines of the `count` entries of the outermost list with this name. If they cannot be
     /// told apart, as in flow style, each gets the line of the list or of the document.
     pub(crate) fn entries(&self, name: &str, count: usize) -> Vec<usize> {

@@ -12,7 +12,7 @@ use strsim::damerau_levenshtein;
 
 use super::autoscalers::raise_to_minimums;
 use super::definitions::{Definition, Definitions, Identity};
-use super::overlays::{Origin, Overlays, has_deciding_variable, is_kustomization, unrendered};
+use super::overlays::{Origin, Overlays, deciding_variable, is_kustomization, unrendered};
 use super::releases::{Releases, is_rendered};
 use super::sources::{Opened, list_files};
 use super::{
@@ -299,8 +299,10 @@ impl Reader<'_> {
         }
 
         let namespace = value["metadata"]["namespace"].as_str().unwrap_or("default");
-        if has_members && has_deciding_variable(&value) {
-            self.gaps.overlay(object_name(kind, namespace, &name), vec![place.clone()], false);
+        if let Some(variable) = has_members.then(|| deciding_variable(&value)).flatten() {
+            let line = document.line_with(variable);
+            let cause = Place { line, ..place.clone() };
+            self.gaps.overlay(object_name(kind, namespace, &name), vec![cause], false);
         }
         let identity = [group, kind, namespace, &name].map(str::to_owned);
         let is_policy = is_policy(document);

@@ -115,15 +115,15 @@ fn is_remote(path: &str) -> bool {
     path.contains("://") || path.starts_with("git@") || path.starts_with("github.com/")
 }
 
-/// Whether an object leaves a field that may matter to a variable.
-pub(super) fn has_deciding_variable(object: &Value) -> bool {
-    changed_fields(object).into_iter().any(|(path, value)| {
+/// The value with a variable, if an object leaves a field that may matter to one.
+pub(super) fn deciding_variable(object: &Value) -> Option<&str> {
+    changed_fields(object).into_iter().find_map(|(path, value)| {
         let is_expanded = |field: &&str| EXPANDED_LATER.iter().any(|name| field.starts_with(name));
-        let is_open = match value {
-            Value::String(text) => has_variable(text) && !text.contains('\n'),
-            _ => list(value).any(has_deciding_variable),
+        let open = match value.as_str() {
+            Some(text) => Some(text).filter(|text| has_variable(text) && !text.contains('\n')),
+            None => list(value).find_map(deciding_variable),
         };
-        is_open && !is_harmless(&path) && !path.iter().any(is_expanded)
+        open.filter(|_| !is_harmless(&path) && !path.iter().any(is_expanded))
     })
 }
 

@@ -3,8 +3,6 @@
 //! Tools such as flux-local print a HelmRelease beside what it renders to. Calling it unrendered
 //! would send the user back to the same tool.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value;
 
 use crate::api::decode::Renderer;
@@ -19,9 +17,8 @@ const KINDS: [(&str, &str, Renderer); 5] = [
     ("helm.toolkit.fluxcd.io", "HelmRelease", Renderer::Flux),
     ("template.openshift.io", "Template", Renderer::OpenShift),
 ];
-/// The labels in which charts and Flux name the release of an object.
-const RELEASE_LABELS: [&str; 3] =
-    ["app.kubernetes.io/instance", "helm.toolkit.fluxcd.io/name", "release"];
+/// The labels in which charts name their release.
+const RELEASE_LABELS: [&str; 2] = ["app.kubernetes.io/instance", "release"];
 
 pub(super) struct Release {
     pub name: String,
@@ -29,15 +26,24 @@ pub(super) struct Release {
     pub renderer: Renderer,
     /// The namespace of its objects. Empty if it is not known.
     namespace: String,
-    /// The names that its objects can have in one of the `RELEASE_LABELS`.
-    labels: [String; 3],
+    /// The name that Helm gets for it.
+    release: String,
+    /// Empty if it is not known.
+    chart: String,
+    spec: Value,
+}
+
+/// A workload that Helm has written.
+struct Rendered {
+    /// Many charts leave it empty, for the tool that applies them.
+    namespace: String,
+    labels: Value,
 }
 
 #[derive(Default)]
 pub(super) struct Releases {
     all: Vec<Release>,
-    /// The namespace and the release of each workload that Helm has rendered.
-    rendered: BTreeSet<(String, String)>,
+    rendered: Vec<Rendered>,
 }
 
 impl Releases {
@@ -45,35 +51,50 @@ impl Releases {
     pub(super) fn add(&mut self, group: &str, object: &Value, has_pods: bool, place: &Place) {
         let [meta, spec] = [&object["metadata"], &object["spec"]];
         if has_pods && (place.source.is_some() || is_rendered_by_helm(object)) {
-            let names = RELEASE_LABELS.iter().filter_map(|key| meta["labels"][key].as_str());
-            self.rendered.extend(names.map(|it| (text(&meta["namespace"]).into(), it.into())));
+            let namespace = text(&meta["namespace"]).to_owned();
+            self.rendered.push(Rendered { namespace, labels: meta["labels"].clone() });
         }
         let kind = KINDS.iter().find(|it| it.0 == group && object["kind"] == it.1);
         let Some((.., renderer)) = kind else { return };
-        let name = text(&meta["name"]);
-        let targets = [&spec["targetNamespace"], &spec["destination"]["namespace"]];
-        let target = targets.into_iter().find_map(Value::as_str);
-        let named = [&spec["releaseName"], &spec["source"]["helm"]["releaseName"]];
-        let named = named.into_iter().find_map(Value::as_str).unwrap_or(name);
+        let either =
+            |values: [&Value; 2]| values.into_iter().find_map(Value::as_str).map(str::to_owned);
+        let name = text(&meta["name"]).to_owned();
+        let named = either([&spec["releaseName"], &spec["source"]["helm"]["releaseName"]]);
+        let prefixed = spec["targetNamespace"].as_str().map(|target| format!("{target}-{name}"));
+        // flux-local ignores both of these.
+        let release = named.or(prefixed).filter(|_| !is_rendered(object));
+        let target = either([&spec["targetNamespace"], &spec["destination"]["namespace"]]);
+        let chart = either([&spec["chart"]["spec"]["chart"], &spec["source"]["chart"]]);
         self.all.push(Release {
-            name: name.to_owned(),
             place: place.clone(),
             renderer: *renderer,
-            namespace: target.unwrap_or(text(&meta["namespace"])).to_owned(),
-            labels: [name.into(), named.into(), format!("{}-{name}", target.unwrap_or_default())],
+            namespace: target.unwrap_or_else(|| text(&meta["namespace"]).to_owned()),
+            release: release.unwrap_or_else(|| name.clone()),
+            chart: chart.unwrap_or_default().rsplit('/').next().unwrap_or_default().to_owned(),
+            spec: spec.clone(),
+            name,
         });
     }
 
+    /// With several sources, or with copies that differ, no pod shows that all of it is rendered.
     pub(super) fn unrendered(&self) -> impl Iterator<Item = &Release> {
         self.all.iter().filter(|release| {
-            // Many charts leave the namespace to the tool that applies them.
-            let has = |name: &String| {
-                let has =
-                    |namespace: &str| self.rendered.contains(&(namespace.into(), name.into()));
-                has(&release.namespace) || has("")
-            };
-            !release.labels.iter().any(has)
+            let is_copy =
+                |it: &&Release| it.name == release.name && it.namespace == release.namespace;
+            !self.rendered.iter().any(|workload| release.has(workload))
+                || release.spec["sources"].is_array()
+                || self.all.iter().filter(is_copy).any(|copy| copy.spec != release.spec)
         })
+    }
+}
+
+impl Release {
+    fn has(&self, Rendered { namespace, labels }: &Rendered) -> bool {
+        let chart = labels["helm.sh/chart"].as_str().unwrap_or(&self.chart);
+        let is_named = RELEASE_LABELS.iter().any(|key| labels[key] == *self.release);
+        (namespace.is_empty() || *namespace == self.namespace)
+            && (labels["helm.toolkit.fluxcd.io/name"] == *self.name
+                || (is_named && chart.starts_with(&self.chart)))
     }
 }
 

@@ -89,16 +89,16 @@ impl Case {
         self.written != before
     }
 
-    /// `report` is the answer with which the user starts. Returns the last one.
-    fn follow_all(&mut self, name: &str, mut report: Value) -> Value {
+    /// `report` is the answer with which the user starts. Returns the last one, or None if there
+    /// was no advice to follow.
+    fn follow_all(&mut self, name: &str, mut report: Value) -> Option<Value> {
         for round in 0..=ROUNDS_MAX {
             let mut seen = BTreeSet::new();
             let new =
                 list(&report["findings"]).filter(|it| seen.insert(text(&it["remedy"]["text"])));
             let followed = Vec::from_iter(new.filter(|it| self.follow(&it["remedy"])));
             if followed.is_empty() {
-                assert!(round > 0, "{name} has no advice: {}", report["findings"]);
-                return report;
+                return (round > 0).then_some(report);
             }
             let next = self.audit();
             let stays = |old: &&&Value| {
@@ -136,7 +136,7 @@ fn own_nodes(count: usize, has_zones: bool) -> Vec<Value> {
 /// Afterwards, the spread of each database is guaranteed.
 fn check(name: &str, written: &Value, cluster: Option<Vec<Value>>) {
     let mut case = Case { written: list(written).cloned().collect(), cluster };
-    let last = case.follow_all(name, case.audit());
+    let last = case.follow_all(name, case.audit()).unwrap_or_else(|| case.audit());
     let kinds = ["notGuaranteed", "quorumInDomain", "drainBlocked"];
     let open = list(&last["findings"]).find(|it| kinds.contains(&text(&it["kind"])));
     assert_eq!(open, None, "{name}");
@@ -164,7 +164,9 @@ fn the_advice_for_a_pooler_a_budget_and_a_single_instance_ends() {
 fn the_patch_that_adopts_quorate_keeps_the_tolerations_of_a_kafka() {
     let dump = Dump::of("advice/kafka-on-own-nodes");
     let written = written(&dump, &["Kafka", "KafkaNodePool"]);
-    Case { written, cluster: Some(dump.0.clone()) }.follow_all("kafka", dump.json("audit"));
+    Case { written, cluster: Some(dump.0.clone()) }
+        .follow_all("kafka", dump.json("audit"))
+        .unwrap();
 }
 
 #[test]
@@ -172,14 +174,24 @@ fn the_patch_that_adopts_quorate_keeps_the_tolerations_of_a_kafka() {
 fn the_advice_for_all_manifests_ends() {
     let mut cases = manifests();
     let mut neo4j = written(&Dump::case("neo4j-two-in-zone"), &["StatefulSet"]);
-    let pod = json!({"affinity": null, "tolerations": [{"operator": "Exists"}]});
-    neo4j.iter_mut().for_each(|it| add(it, "spec.template.spec", &pod));
+    let tolerations = json!([{"operator": "Exists"}]);
+    neo4j.iter_mut().for_each(|it| add(it, "spec.template.spec.tolerations", &tolerations));
     cases["neo4j"] = json!(neo4j);
     for (name, written) in cases.as_object().unwrap() {
         check(name, written, None);
         check(&format!("{name} in zones"), written, Some(own_nodes(12, true)));
         check(&format!("{name} on four hosts"), written, Some(own_nodes(4, false)));
     }
+}
+
+#[test]
+fn rules_for_zones_and_for_hosts_together_leave_no_member_pending() {
+    let mut written = list(&manifests()["kafka-with-two-pools"]).cloned().collect::<Vec<_>>();
+    written[2]["spec"]["replicas"] = json!(5);
+    let mut nodes = own_nodes(7, true);
+    nodes.drain(4..6);
+    let mut case = Case { written, cluster: Some(nodes) };
+    case.follow_all("uneven zones", case.audit()).unwrap();
 }
 
 #[test]
@@ -192,6 +204,8 @@ fn the_advice_for_the_budgets_and_the_replicas_of_a_dump_ends() {
     for (name, kinds) in dumps {
         let dump = Dump::of(name);
         let written = written(&dump, kinds);
-        Case { written, cluster: Some(dump.0.clone()) }.follow_all(name, dump.json("audit"));
+        Case { written, cluster: Some(dump.0.clone()) }
+            .follow_all(name, dump.json("audit"))
+            .unwrap();
     }
 }

@@ -96,12 +96,14 @@ fn only_a_patch_or_a_copy_that_matters_makes_a_database_unknown_and_is_named() {
             ("b/copied.yaml", &database("copied", "  postgresql: {synchronous: {number: 2}}\n")),
             ("b/namesake.yaml", &namesake),
             ("c/kustomization.yaml", generator),
+            ("d/open.yaml", &database("open", "  schedulerName: ${SCHEDULER}\n")),
         ])],
     );
-    assert_eq!(unknown(&report), ["default/copied", "default/patched"]);
+    assert_eq!(unknown(&report), ["default/copied", "default/open", "default/patched"]);
     let of = |name: &str, field| places(&report, Some(&format!("default/{name}/instances")), field);
     assert_eq!(of("patched", "changedBy"), ["a/kustomization.yaml:4"]);
     assert_eq!(of("copied", "changedBy")[..2], ["a/all.yaml:13", "b/copied.yaml:1"]);
+    assert_eq!(of("open", "changedBy"), ["d/open.yaml:6"]);
     assert_eq!(of("pg", "places"), ["b/pg.yaml:1", "a/all.yaml:1"]);
 }
 
@@ -120,7 +122,8 @@ fn a_release_is_rendered_only_beside_pods_that_helm_has_written() {
     let labelled = |labels: &str| WEB.replacen("web}", &format!("web, labels: {{{labels}}}}}"), 1);
     let own = labelled("app.kubernetes.io/instance: cache");
     let rendered = labelled("app.kubernetes.io/instance: shop-cache, helm.sh/chart: redis-1");
-    for (pods, is_open) in [(own, true), (rendered, false)] {
+    let copy = format!("{rendered}---\n{}", RELEASE.replace("shop}", "shop, values: {size: 1}}"));
+    for (pods, is_open) in [(own, true), (rendered, false), (copy, true)] {
         let input = saved(&[RELEASE, &pods, DATABASE].join("---\n"));
         run("audit", &[&input]).says_if(is_open, "flux-local build all");
     }
