@@ -21,5 +21,5 @@ pub(crate) mod shadow;
 pub mod unserved;
 pub(crate) mod verdict;
 pub(crate) mod warnings;
-mod words;
+pub(crate) mod words;
 pub(crate) mod worst_case;

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::verdict::LEFT_OUT;
+use super::words::Names;
 use crate::placement::{GroupStanding, Serves};
 use crate::snapshot::View;
 
@@ -18,6 +19,8 @@ pub(crate) struct Present {
     pub unknown: BTreeMap<String, String>,
     /// How many charts and applications only Helm, Flux or Argo CD can render.
     pub unread_charts: usize,
+    #[serde(skip)]
+    pub names: Names,
 }
 
 impl Present {
@@ -27,6 +30,7 @@ impl Present {
             down: BTreeSet::new(),
             unknown: gaps.left_out().map(|name| (name, LEFT_OUT.to_owned())).collect(),
             unread_charts: gaps.charts.len(),
+            names: groups.iter().map(|group| group.key.to_string()).collect(),
         };
         for group in groups {
             let name = group.key.to_string();

@@ -252,10 +252,13 @@ impl Aftermath<'_> {
         }
         let view = self.forecast.view();
         if reaching_claims_of(pod, self.others.clone(), &view).is_empty() {
-            return Err(NextStep::new(Recovery::Tied, "no other node reaches the volume"));
+            return Err(NextStep::new(Recovery::Tied, "no other node can reach the data"));
         }
         if nodes_without_affinity(pod, &view).is_some_and(|nodes| self.others.is_subset(&nodes)) {
-            return Err(NextStep::new(Recovery::Tied, "node selector or node affinity"));
+            return Err(NextStep::new(
+                Recovery::Tied,
+                "a node selector or node affinity allows no other node",
+            ));
         }
 
         let volumes = &view.snapshot().volumes;
@@ -289,7 +292,10 @@ impl Aftermath<'_> {
         // members. So the outcome is uncertain.
         let is_member = |victim: &Arc<PodInfo>| !view.memberships(victim).is_empty();
         if !self.scheduling.knows_scheduler(pod) && landing.victims.iter().any(is_member) {
-            return NextStep::new(Recovery::Unknown, "only if it may preempt another database");
+            return NextStep::new(
+                Recovery::Unknown,
+                "the pod fits only if it may preempt another database",
+            );
         }
         let is_local =
             |volume: &api::Volume| volume.host_path.is_some() || volume.empty_dir.is_some();
@@ -351,7 +357,7 @@ fn price(loses_data: bool, victims: &[Arc<PodInfo>], wait_seconds: Option<u64>) 
         (!victims.is_empty(), "by preempting other pods"),
     ];
     let costs: Vec<&str> = costs.iter().filter(|cost| cost.0).map(|(_, text)| *text).collect();
-    (!costs.is_empty()).then(|| costs.join(", "))
+    (!costs.is_empty()).then(|| format!("the pod restarts {}", costs.join(", ")))
 }
 
 /// Whether the filters need objects of this kind to decide where a pod fits.

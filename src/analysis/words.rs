@@ -1,11 +1,55 @@
 //! Phrases that reports use for levels, counts and quorum rules.
 
+use std::collections::BTreeSet;
+
+use crate::groups::GroupKey;
 use crate::model::{self, Str};
 use crate::placement::map::DECLARED;
 use crate::placement::{GroupStanding, HOST, RACK, REGION, Stop, UnitKind, ZONE};
+use crate::snapshot::Snapshot;
 
 /// How many names a sentence lists before it only counts the rest.
 const NAMES_MAX: usize = 4;
+
+/// Shortens the names of groups in a report. A part such as `instances` is no Kubernetes object, so
+/// it is named only if its database has several.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Names {
+    only_parts: BTreeSet<String>,
+}
+
+impl FromIterator<String> for Names {
+    fn from_iter<T: IntoIterator<Item = String>>(groups: T) -> Self {
+        let mut all = Vec::from_iter(groups);
+        all.sort_by(|one, other| database(one).cmp(database(other)));
+        let parts = all.chunk_by(|one, other| database(one) == database(other));
+        Self { only_parts: parts.filter(|parts| parts.len() == 1).flatten().cloned().collect() }
+    }
+}
+
+impl Names {
+    pub(crate) fn short<'a>(&self, name: &'a str) -> &'a str {
+        if self.only_parts.contains(name) { database(name) } else { name }
+    }
+
+    pub(crate) fn all_of(&self, names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+        model::all_of(names.into_iter().map(|it| self.short(it.as_ref()).to_owned()), NAMES_MAX)
+    }
+}
+
+/// The name of a group as [`Names`] shortens it.
+pub(crate) fn name(snapshot: &Snapshot, key: &GroupKey) -> String {
+    let groups = snapshot.groups();
+    let mut parts = groups.of_database(&key.namespace, &key.cluster);
+    let is_only = parts.all(|(other, part)| other == key || groups.only_helps(other, part));
+    if is_only { key.database() } else { key.to_string() }
+}
+
+/// `shop/orders` for the group `shop/orders/instances`.
+pub(crate) fn database(group: &str) -> &str {
+    group.match_indices('/').nth(1).map_or(group, |(end, _)| &group[..end])
+}
 
 /// Returns the word for a domain of this level, such as `zone` for `topology.kubernetes.io/zone`.
 pub fn level(key: &str) -> &str {
@@ -45,7 +89,7 @@ pub(super) fn needed(group: &GroupStanding<'_>) -> String {
     let needed = group.needed();
     let there = group.availability.up.placed();
     match group.units.kind {
-        UnitKind::Voters => units(group, needed),
+        UnitKind::Voters => share(group, needed),
         UnitKind::Hosts => format!("members on {}", units(group, needed)),
         UnitKind::Racks if there == 0 => format!("members in {needed} of its own racks"),
         UnitKind::Racks => {
@@ -64,10 +108,14 @@ pub(super) fn all(group: &GroupStanding<'_>) -> String {
     units(group, group.units.size)
 }
 
-/// Describes how much of the group one domain has: `2 of its 3 members`, or `all 3 members`.
+/// Describes how much of the group one domain has: `2 of its 3 members`, or `both of its hosts`.
 pub(super) fn share(group: &GroupStanding<'_>, there: u32) -> String {
-    let all = all(group);
-    if there == group.units.size { format!("all {all}") } else { format!("{there} of its {all}") }
+    match group.units.size {
+        size if there != size => format!("{there} of its {}", all(group)),
+        1 => format!("its only {}", unit(group)),
+        2 => format!("both of its {}s", unit(group)),
+        size => format!("all {size} of its {}s", unit(group)),
+    }
 }
 
 /// Joins names as `a, b and c`. A long list is shortened to its first names.
@@ -80,10 +128,11 @@ pub(super) fn any_of<'a>(names: impl IntoIterator<Item = &'a Str>) -> String {
     model::any_of(names, NAMES_MAX)
 }
 
-/// Describes the group's quorum rule, for example `it can lose 1 of 3 members`.
+/// Describes the group's quorum rule, for example `it needs 2 of its 3 members`.
 pub(super) fn rule(group: &GroupStanding<'_>) -> String {
     let guess = if is_guess(group) { "Quorate assumes that " } else { "" };
-    format!("{guess}it can lose {} of {}", group.units.tolerance, all(group))
+    let needed = group.units.size.saturating_sub(group.units.tolerance);
+    format!("{guess}it needs {}", share(group, needed))
 }
 
 /// Whether Quorate has only guessed the group's quorum rule.

@@ -38,7 +38,7 @@ use crate::groups::Catalogue;
 use crate::model::{PodKey, Str, all_of, minor_release};
 use crate::report::{AdvisedCheck, CheckState, advised_text};
 use crate::snapshot::Extenders;
-use crate::steps::{Command, Step};
+use crate::steps::{Command, Label, Step, sentence};
 
 /// The name of the JSON schema.
 const SCHEMA: &str = "quorate.dev/check/v1";
@@ -113,7 +113,7 @@ pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
             }
 
             let installation =
-                AdvisedCheck::unknown("installation", "only a running cluster shows it");
+                AdvisedCheck::unknown("installation", "not checked, as this is no running cluster");
             let checks = [installation, policies, scheduler_names(&unserved)];
             Ok(checks.into_iter().chain(newer).chain(of_cluster(&servers)).collect())
         })?;
@@ -154,8 +154,8 @@ fn policy_files(objects: Objects) -> AdvisedCheck {
 /// Policies that are invalid or have no effect.
 fn policies(findings: &[Finding], mistakes: &[String], forbidden: &[Str]) -> AdvisedCheck {
     let wrong = findings.iter().filter(|finding| finding.kind == FindingKind::Policy);
-    let wrong: Vec<&str> =
-        wrong.map(|finding| &finding.text).chain(mistakes).map(String::as_str).collect();
+    let wrong = wrong.map(|finding| &finding.text).chain(mistakes);
+    let wrong = Vec::from_iter(wrong.map(|text| sentence(text)));
     if wrong.is_empty()
         && forbidden.iter().any(|kind| kind.ends_with("placementpolicies.quorate.dev"))
     {
@@ -166,7 +166,7 @@ fn policies(findings: &[Finding], mistakes: &[String], forbidden: &[Str]) -> Adv
     }
 
     let list = Command::kubectl("get placementpolicies,clusterplacementpolicies --all-namespaces");
-    AdvisedCheck::problem("policies", wrong.join("; "), Step::inspect("list the policies", list))
+    AdvisedCheck::problem("policies", wrong.join(" "), Step::inspect("list the policies", list))
 }
 
 /// Pods that wait for a scheduler that does not run.
@@ -190,10 +190,9 @@ fn scheduler_names(unserved: &BTreeMap<Str, Vec<PodKey>>) -> AdvisedCheck {
 }
 
 fn start_scheduler() -> Step {
-    Step::manual(
-        "start the scheduler, or follow the runbook QuorateNotScheduling to do without it. \
-         A plain change of the pod template would restart healthy members",
-    )
+    let other = "do without it, by the runbook of the alert QuorateNotScheduling. Editing \
+                 schedulerName in the pod template would restart healthy members";
+    Step::manual("start the scheduler").adding(Label::Or, [other])
 }
 
 fn add_extender() -> String {

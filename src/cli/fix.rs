@@ -75,7 +75,7 @@ pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
         Format::Yaml => print_yaml(&answer)?,
         Format::Text if answer.changes.is_empty() && database.is_fragile => {
             let text = format!(
-                "{} stops if its host fails: it has one member, so no placement helps.",
+                "{} has only one member, so no placement keeps it up if its host fails.",
                 database.name
             );
             print(&screen().wrap("", &text))?;
@@ -98,7 +98,7 @@ pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
             let text = match args.commands {
                 _ if changes.is_empty() && !folded.is_empty() => String::new(),
                 true => fixes_text(name, &changes, &invocation, &screen()),
-                false => fixes_outline(name, &scope, &changes, &invocation, &screen()),
+                false => fixes_outline(name, Some(&scope), &changes, &invocation, &screen()),
             };
             print((text + &zones_text(&folded, false, &screen())).trim_start())?;
         }

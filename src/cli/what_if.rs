@@ -21,7 +21,7 @@ use crate::analysis::extenders::forget_managed_resources;
 use crate::api::Node;
 use crate::framework::Registry;
 use crate::model::{Selector, Str};
-use crate::report::drain_text;
+use crate::report::drain_text_for;
 use crate::sim::simulation::Simulation;
 use crate::snapshot::Snapshot;
 
@@ -141,7 +141,7 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
         let quorate = args.scope.profile(args.config.as_ref(), question.view)?;
         Ok(drain_with(question, Some(&quorate), &nodes, copy)?)
     })?;
-    let text = || drain_text(&report, &screen()) + caveat;
+    let text = || drain_text_for(&report, &args.scope.invocation(), &screen()) + caveat;
     Versioned { schema: DRAIN_SCHEMA, report: &report }.print(args.output, text)?;
     let fails = args.fail_on.iter().any(|gate| gate.fails(&report));
     Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
@@ -154,7 +154,7 @@ fn caveat_of(scope: &ScopeArgs, cluster: &Cluster) -> &'static str {
         && !cluster.has_example_nodes()
         && objects.pod_disruption_budgets.is_empty()
     {
-        true => "\nThe dump has no PodDisruptionBudgets, which can block a drain.\n",
+        true => "The dump has no PodDisruptionBudgets. If the cluster has any, they may block.\n",
         false => "",
     }
 }

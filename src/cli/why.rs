@@ -176,10 +176,11 @@ fn print_all(
         Format::Yaml => print_yaml(&WaitingReport::of(stopped, missing, pods))?,
         Format::Text => {
             print(&stopped_text(&stopped, &screen()))?;
-            print(&missing_pods_text(&missing, &invocation, &screen()))?;
+            let missing_pods = missing_pods_text(&missing, &invocation, &screen());
+            print(if stopped.is_empty() { missing_pods.trim_start() } else { &missing_pods })?;
             match pods.is_empty() && is_selection {
                 _ if pods.is_empty() && !missing.is_empty() => {}
-                true => print("No pod of the selected databases waits for a node.\n")?,
+                true => print("No pod of the selected databases is Pending or down.\n")?,
                 false => print(&waiting_text(&pods, &invocation, &screen()))?,
             }
         }
@@ -202,8 +203,8 @@ fn origin_of_node(pod: &api::Pod) -> String {
              are in the annotation {ANNOTATION}, and --verbose shows them."
         ),
         None => format!(
-            "The pod has no record of why it got {node}, so this shows where it could go now. When \
-             Quorate places a pod, it writes its reasons into the annotation {ANNOTATION}."
+            "This shows where the pod could go now. Why it got {node} is not known, because it has \
+             no annotation {ANNOTATION}."
         ),
     }
 }

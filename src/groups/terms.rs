@@ -160,12 +160,21 @@ impl Terms {
 }
 
 impl Outage {
-    /// Returns a phrase that describes the outage, to follow the words "the database".
-    pub(crate) fn clause(self) -> &'static str {
+    /// What happens to a database in this outage, to follow its name.
+    pub(crate) fn would(self) -> &'static str {
         match self {
-            Self::Stops => "stops",
-            Self::ReadOnly => "is read-only until someone promotes a replica",
-            Self::Unreachable => "is unreachable until a pod is replaced",
+            Self::Stops => "would stop",
+            Self::ReadOnly => "would be read-only",
+            Self::Unreachable => "would be unreachable",
+        }
+    }
+
+    /// A sentence about what ends the outage. Empty if the members have to return.
+    pub(crate) fn end(self) -> &'static str {
+        match self {
+            Self::Stops => "",
+            Self::ReadOnly => "it has no automatic failover, so someone has to promote a replica",
+            Self::Unreachable => "it is reachable again when the pod has been replaced",
         }
     }
 }

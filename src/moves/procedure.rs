@@ -7,11 +7,11 @@ use super::orders::is_not_paused;
 use super::placeholders::Placeholders;
 use super::{Move, volumes};
 use crate::groups::{Preset, ReplaceAction, Replacement, VerifiedBy, ordinal};
-use crate::model::Str;
+use crate::model::{Str, all_of};
 use crate::placement::{Gap, GroupStanding, Health};
-use crate::safety::{Blocker, Grant, Restriction, has_unknown_copies, is_lost};
+use crate::safety::{Blocker, Grant, Restriction, is_lost};
 use crate::snapshot::{Member, View};
-use crate::steps::{Action, Brief, Command, Step, WAIT_MAX, by_hand};
+use crate::steps::{Action, Brief, Command, Label, Step, WAIT_MAX, by_hand};
 
 /// Quorate's name, as used in the `schedulerName` of pods and in the label of Quorate's own pods.
 pub(crate) const OURS: &str = "quorate";
@@ -24,12 +24,14 @@ const SCHEDULING_MAX: &str = "2m";
 /// The time limit for the whole departure step: `LEAVING_MAX`, plus time to check the node Leases.
 const DEPARTURE_MAX: Duration = Duration::from_secs(6 * 60);
 
+const NODES_NAMED_MAX: usize = 4;
+
 /// The condition that has to hold before the next member can move, as advice prints it.
 pub(crate) const READY: &str = "all members are ready again";
 const COPIED: &str = "all members are ready again and the new one has copied its data";
 
 /// The text that is shown instead of commands if a cluster dump lacks the volumes of a member.
-const UNKNOWN_VOLUMES: &str = "the dump does not show whether its volumes can be used there. Add \
+const UNKNOWN_VOLUMES: &str = "the input does not show whether its volumes can be used there. Add \
                                PersistentVolumeClaims and PersistentVolumes to get the commands";
 
 /// Advice on how a Redis Cluster server rejoins. Without its volume, it has a new node id and does
@@ -67,7 +69,7 @@ impl Procedure<'_> {
             steps.push(Step::wait(text).with([Command::quorate("check")]));
         }
         steps.extend(self.granted().and_then(volumes::retain));
-        let departure = self.marked(self.departure()).briefly(self.brief(None));
+        let departure = self.marked(self.departure()).briefly(self.brief(""));
         match closing {
             Some([close, open]) => {
                 steps.extend([close, limited(departure), self.wait_for_node(), open]);
@@ -88,37 +90,31 @@ impl Procedure<'_> {
     /// Returns the steps to show to users. If commands cannot make the move safely, it becomes a
     /// manual step.
     pub(crate) fn advice(&self) -> Vec<Step> {
-        let name = &self.member.pod.key.name;
         if self.has_unknown_volumes() {
-            let step = Step::manual(format!("move {name} to another node; {UNKNOWN_VOLUMES}"));
-            return vec![step.briefly(self.brief(None))];
+            return vec![self.description().briefly(self.brief(""))];
         }
-        if let Some(Err(blocker)) = &self.grant {
-            let brief = self.brief(Some(&format!("not now, because {blocker}")));
-            return vec![self.marked(Step::manual(self.action())).briefly(brief)];
+        if let Some(Err(_)) = &self.grant {
+            return vec![self.marked(self.description())];
         }
 
         let mut steps = self.steps();
-        let Some(reason) = self.why_manual() else { return steps };
+        let Some(reasons) = self.why_manual() else { return steps };
         let is_preparation =
             |step: &&Step| matches!(step.action, Action::Wait { .. } | Action::Patch { .. });
         let mut rest = steps.split_off(steps.iter().take_while(is_preparation).count());
         // A person may act days later, so the suggested commands repeat the safety checks.
         rest.insert(0, self.precondition());
 
-        let mut text = format!("{}. {reason}", self.text());
-        if !self.planned.closed.is_empty() {
-            text += &format!(
-                ". Keep new pods off {} until it has a node",
-                self.planned.closed.join(" ")
-            );
-        }
-        text += &format!(". Continue only when {}", self.until());
+        let closed = self.planned.closed.join(" ");
+        let closed =
+            (!closed.is_empty()).then(|| format!("keep new pods off {closed} until it has a node"));
+        let until = format!("continue only when {}", self.until());
         let has_procedure = !self.departure().commands.is_empty();
-        let brief = self.brief(Some(&format!("a person has to make this move. {reason}")));
-        steps.push(
-            self.marked(by_hand(text, if has_procedure { &rest } else { &[] })).briefly(brief),
-        );
+        let step = by_hand("", if has_procedure { &rest } else { &[] })
+            .worded_as(self.description())
+            .adding(Label::Risk, reasons)
+            .adding(Label::Fix, closed.into_iter().chain([until]));
+        steps.push(self.marked(step).briefly(self.brief(" by hand")));
         steps
     }
 
@@ -127,44 +123,24 @@ impl Procedure<'_> {
     pub(crate) fn deferred(&self) -> Step {
         let name = &self.member.pod.key.name;
         Step::manual(format!("run this command again to get the steps that move {name}"))
-            .briefly(self.brief(Some("its steps are known only after the moves before it")))
+            .adding(Label::Risk, self.risks())
+            .briefly(self.brief(" afterwards"))
     }
 
-    /// Summarizes the move and its cost in one line. `condition` is the reason why commands cannot
-    /// make the move now, if any.
-    pub(crate) fn brief(&self, condition: Option<&str>) -> Brief {
+    /// Summarizes the move in one sentence. `how` says how or when it is made.
+    fn brief(&self, how: &str) -> Brief {
         let pod = &self.member.pod;
-        let from = self.from().unwrap_or("no node");
-        let to = self.to().unwrap_or("another node".into());
-        let mut line = format!("{}: {from} → {to}, {}", pod.key, self.cost());
-        for remark in self.risks().as_deref().into_iter().chain(condition) {
-            line += &format!("; {remark}");
-        }
-
-        let untested = self.replacement().filter(|procedure| procedure.by == VerifiedBy::Guess);
-        let room = volumes::unknown_room(self.view, pod).filter(|_| self.planned.new_volumes);
-        let line = with_warning(line, untested.map(|_| "The procedure is untested"));
-        Brief::Move(with_warning(line, room))
-    }
-
-    /// Describes what the move does to the member's data, as a phrase that follows the member's
-    /// name.
-    fn cost(&self) -> String {
-        if self.has_unknown_volumes() {
-            return format!("but {UNKNOWN_VOLUMES}");
-        }
-        let is_moved = self.replacement().is_some_and(|procedure| procedure.moves_data);
-        let cost = match (self.planned.new_volumes, self.member.pod.has_claims()) {
-            (false, true) => "restarts and keeps its volume",
-            (false, false) => "restarts and loses any data that it keeps on its node",
-            (true, _) if is_moved => "is replaced after the operator has moved its data",
-            (true, _) if has_unknown_copies(self.group) => {
-                "loses its data, which may be the only copy"
-            }
-            (true, true) => "gets a new volume and copies all data",
-            (true, false) => "is replaced and copies all data",
+        let to = self.target();
+        let (verb, place) = match self.from() {
+            Some(from) => ("move", format!("from node {from} to {to}")),
+            None => ("rebuild", format!("on {to}")),
         };
-        cost.to_owned()
+        let volume = match self.planned.new_volumes {
+            _ if !pod.has_claims() || self.has_unknown_volumes() => "",
+            true => ", with an empty volume",
+            false => ", with the same volume",
+        };
+        Brief::Move(format!("{verb} pod {} {place}{how}{volume}", pod.key.name))
     }
 
     /// Whether commands can make the whole move, and the member keeps its name and lands where
@@ -192,93 +168,79 @@ impl Procedure<'_> {
         copied.unwrap_or(if self.planned.new_volumes { COPIED } else { READY }).to_owned()
     }
 
-    /// Describes what happens to the member, followed by the risks of the move.
-    pub(crate) fn text(&self) -> String {
-        let risks = self.risks().map(|risks| format!("Take care: {risks}"));
-        with_warning(self.action(), risks.as_deref())
-    }
-
-    /// Describes the risks of the move, except those that [`Self::cost`] already mentions. Returns
-    /// None if there are no others.
-    fn risks(&self) -> Option<String> {
-        let has_claims = self.member.pod.has_claims();
-        let mut risks = self.planned.restrictions.clone();
-        risks.retain(|restriction| match restriction {
-            Restriction::NewVolume | Restriction::NoVolume => false,
-            Restriction::LocalData => has_claims,
-            _ => true,
-        });
-        (!risks.is_empty()).then(|| Restriction::clause(&risks))
-    }
-
-    fn action(&self) -> String {
-        let pod = &self.member.pod;
-        let name = &pod.key.name;
+    /// What to do with the member, and what that risks, as a step without commands.
+    pub(crate) fn description(&self) -> Step {
+        let name = &self.member.pod.key.name;
         if self.has_unknown_volumes() {
-            return UNKNOWN_VOLUMES.to_owned();
+            let step = Step::manual(format!("move pod {name} to {}", self.target()));
+            return step.adding(Label::Risk, [UNKNOWN_VOLUMES]);
         }
         if let Some(Err(blocker)) = &self.grant {
-            let first = blocker.remedy().text;
-            return format!(
-                "{name} needs a new volume, but {blocker}. Keep its claim, and {first}"
-            );
-        }
-        if !self.planned.new_volumes {
-            let loss = "It has no claim, so it loses any data that it keeps on its node";
-            let text = format!("evict pod {name}, so that it is placed again");
-            return with_warning(text, (!pod.has_claims()).then_some(loss));
+            return Step::manual(blocker.remedy().text)
+                .adding(Label::Cause, [format!("pod {name} needs a new volume, but {blocker}")])
+                .adding(Label::Fix, ["keep its claim until then"]);
         }
 
-        let text = match self.replacement() {
-            _ if let Some(rejoin) = &self.planned.rejoin => {
-                format!("add {name} to etcd again, {}", rejoin.text())
-            }
-            Some(Replacement { how: Some(how), .. }) if pod.has_claims() => {
-                format!("give {name} a new volume elsewhere. To do this, {how}")
-            }
-            Some(Replacement { how: Some(how), .. }) => {
-                format!("replace {name} on another node. To do this, {how}")
-            }
-            Some(Replacement { by: VerifiedBy::Guess, .. }) => format!(
-                "replace {name}, so that it gets a new volume elsewhere (these commands are \
-                 untested)"
-            ),
-            Some(_) => format!("replace {name}, so that it gets a new volume elsewhere"),
-            None if let Some(how) = self.rejoining() => {
-                format!("give {name} a new volume elsewhere. To do this, {how}")
-            }
-            None if self.preset.is_none() && !self.departure_commands().is_empty() => {
-                format!("give {name} a new volume elsewhere")
-            }
-            None => format!(
-                "give {name} a new volume elsewhere, as the documentation of {} describes for a \
-                 lost disk",
-                self.preset.map_or("the database", |preset| &*preset.title)
-            ),
+        let how = self.replacement().map_or(self.rejoining(), |it| it.how.as_deref());
+        let to = self.target();
+        let text = match &self.planned.rejoin {
+            _ if !self.planned.new_volumes => format!("evict pod {name} to move it to {to}"),
+            Some(rejoin) => format!("add {name} to etcd again, {}", rejoin.text()),
+            None if self.member.pod.has_claims() => format!("give {name} a new volume on {to}"),
+            None => format!("replace {name} on {to}"),
         };
-        let is_moved = self.replacement().is_some_and(|procedure| procedure.moves_data);
-        let doubt = self.group.gaps.iter().find(|gap| matches!(gap, Gap::Copies(_)));
-        let warning = (!is_moved).then(|| match doubt {
-            Some(gap) => format!(
-                "It starts without data, and the others may have no copy, because {gap}. Check \
-                 that first, or the database loses data"
-            ),
-            None => "It starts without data, and copies it from the others".to_owned(),
-        });
-        with_warning(with_warning(text, warning.as_deref()), volumes::unknown_room(self.view, pod))
+        let is_unknown = self.replacement().is_none()
+            && (self.preset.is_some() || self.departure_commands().is_empty());
+        let title = self.preset.map_or("the database", |preset| &*preset.title);
+        let manual = format!("follow the documentation of {title} for a lost disk");
+        let how = how.or(is_unknown.then_some(&manual));
+        let how = how.filter(|_| self.planned.new_volumes && self.planned.rejoin.is_none());
+        Step::manual(text).adding(Label::Fix, how).adding(Label::Risk, self.risks())
     }
 
-    fn why_manual(&self) -> Option<String> {
+    /// What the move destroys, and then what is not proved to be safe.
+    fn risks(&self) -> Vec<String> {
+        let pod = &self.member.pod;
+        let name = &pod.key.name;
+        let doubt = self.group.gaps.iter().find(|gap| matches!(gap, Gap::Copies(_)));
+        let is_kept = self.granted().is_some_and(|grant| grant.volumes().next().is_some());
+        let kept = if is_kept { " (its old volume is kept)" } else { "" };
+        let lost = if pod.has_claims() { "its claim" } else { "its data" };
+        let loss = match doubt {
+            _ if !self.planned.new_volumes => (!pod.has_claims())
+                .then(|| format!("pod {name} has no claim, so it loses any data on its node")),
+            _ if self.replacement().is_some_and(|procedure| procedure.moves_data) => None,
+            Some(gap) => Some(format!(
+                "pod {name} loses {lost}{kept}. The others may have no copy, because {gap}. Check \
+                 that first, or the database loses data"
+            )),
+            None => Some(format!("pod {name} loses {lost}, and copies what the others have{kept}")),
+        };
+
+        let restrictions = self.planned.restrictions.iter().filter(|it| match it {
+            Restriction::NewVolume | Restriction::NoVolume => false,
+            Restriction::LocalData => pod.has_claims(),
+            _ => true,
+        });
+        let guess = self.replacement().filter(|procedure| procedure.by == VerifiedBy::Guess);
+        let room = volumes::unknown_room(self.view, pod).filter(|_| self.planned.new_volumes);
+        let doubts = guess.map(|_| "the procedure is untested").into_iter().chain(room);
+        let others = restrictions.map(ToString::to_string).chain(doubts.map(str::to_owned));
+        self.caution().into_iter().chain(loss).chain(others).collect()
+    }
+
+    /// None if commands can make the move. The caution of a preset is among the risks already.
+    fn why_manual(&self) -> Option<Vec<String>> {
         let pod = &self.member.pod;
         if !self.planned.new_volumes {
             return None;
         }
         if self.departure().commands.is_empty() {
-            return Some("Quorate knows no commands for this".to_owned());
+            return Some(vec!["Quorate knows no commands for this move".to_owned()]);
         }
         let caution = self.caution();
         if is_lost(self.view, pod) {
-            return caution;
+            return caution.map(|_| Vec::new());
         }
 
         let has_proof =
@@ -286,20 +248,15 @@ impl Procedure<'_> {
         let unproven = "Quorate cannot tell whether the other members have a complete copy, so \
                         check this first";
         let unproven = (!self.replacement().is_some_and(has_proof)).then(|| unproven.to_owned());
-        let untested = self.replacement().is_none_or(|procedure| procedure.tested.is_none());
+        let untested = caution.is_none() && self.replacement().is_none_or(|it| it.tested.is_none());
         let untested =
-            untested.then(|| "These commands have not been tried on the real database".to_owned());
+            untested.then(|| "Quorate has not tested this move with such a database".to_owned());
         let wide = "Too many nodes reach the old volume to close them all, so evict the new pod \
                     again if it starts with the old claim";
         let wide = volumes::home_nodes(self.view, pod).is_none().then(|| wide.to_owned());
-        let reasons: Vec<String> = caution
-            .or(untested)
-            .into_iter()
-            .chain(unproven)
-            .chain(volumes::unknown_place(self.view, pod))
-            .chain(wide)
-            .collect();
-        (!reasons.is_empty()).then(|| reasons.join(". "))
+        let reasons = [untested, unproven, volumes::unknown_place(self.view, pod), wide];
+        let reasons = Vec::from_iter(reasons.into_iter().flatten());
+        (caution.is_some() || !reasons.is_empty()).then_some(reasons)
     }
 
     /// Returns the first step, which repeats the safety checks when the commands run. The cluster
@@ -319,7 +276,7 @@ impl Procedure<'_> {
             .chain(self.pause_check());
 
         if self.from().is_none() {
-            let text = format!("check that {} still waits, and the others are ready", pod.key.name);
+            let text = format!("check that {} is Pending, and the others are ready", pod.key.name);
             let proof = self.proof(self.others().filter(|_| !is_lost(self.view, pod)));
             return Step::wait(text).with(checks).with(proof);
         }
@@ -350,14 +307,15 @@ impl Procedure<'_> {
         let pod = &self.member.pod;
         if !self.planned.new_volumes {
             let evict = Step::evict(&pod.key, pod.stored_uid(), self.from(), self.to());
-            return Step { text: self.text(), ..evict };
+            return evict.worded_as(self.description());
         }
 
         let namespace = pod.key.namespace.clone();
         let action = Action::ReplaceVolume { namespace, pod: pod.key.name.clone(), to: self.to() };
         let starts_with_eviction =
             self.from().is_some() && self.actions().first() == Some(&ReplaceAction::Release);
-        let step = Step::new(action, self.text()).with(self.departure_commands());
+        let step = Step::new(action, "").worded_as(self.description());
+        let step = step.with(self.departure_commands());
         Step { starts_with_eviction, ..step }
     }
 
@@ -488,6 +446,10 @@ impl Procedure<'_> {
         Some(&*self.planned.from).filter(|node| !node.is_empty())
     }
 
+    fn target(&self) -> String {
+        self.to().map_or("another node".to_owned(), |node| format!("node {node}"))
+    }
+
     fn to(&self) -> Option<Str> {
         Some(self.planned.to.clone()).filter(|node| !node.is_empty())
     }
@@ -523,8 +485,10 @@ fn limited(mut step: Step) -> Step {
 /// because a cordon would make the operators of other databases on these nodes move primaries or
 /// replace members.
 pub(crate) fn closing_steps(nodes: &[Str]) -> [Step; 2] {
-    let [mut close, open] = Step::taint(nodes);
-    close.text += ", so that the new pod goes elsewhere (other pods may have to wait meanwhile)";
+    let [close, open] = Step::taint(nodes);
+    let names = all_of(nodes, NODES_NAMED_MAX);
+    let close =
+        close.adding(Label::Risk, [format!("during the move, a taint keeps new pods off {names}")]);
     [close, open]
 }
 

@@ -9,7 +9,7 @@ use crate::model::PodKey;
 use crate::placement::GroupStanding;
 use crate::safety::is_lost;
 use crate::snapshot::{PodInfo, View};
-use crate::steps::{Action, Brief, Command, Step, guard};
+use crate::steps::{Action, Brief, Command, Label, Step, guard};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Remainder {
@@ -33,7 +33,7 @@ impl Remainder {
                 guards.extend(template.guards());
                 steps.push(template.restore().briefly(Brief::Omitted));
             }
-            let line = format!("{}: finish the rebuild that was interrupted", pod.key);
+            let line = format!("finish the interrupted rebuild of pod {}", pod.key.name);
             steps.first_mut()?.brief = Brief::Move(line);
             guard(&mut steps, guards);
             Some(Self { group: group.key.clone(), member: Arc::new(PodInfo::clone(pod)), steps })
@@ -64,8 +64,8 @@ fn awaits_new_claim(view: &View<'_>, pod: &PodInfo) -> bool {
 /// Returns the steps that evict a pending pod, so that its controller creates a new pod and the
 /// missing claim.
 fn new_pod(pod: &PodInfo) -> Vec<Step> {
-    let mut evict = Step::evict(&pod.key, pod.stored_uid(), None, None);
-    evict.text += ", so that its controller creates the claim again";
+    let evict = Step::evict(&pod.key, pod.stored_uid(), None, None)
+        .adding(Label::Fix, ["its controller then creates the claim again"]);
     // Only wait for pods of StatefulSets, because an operator may give the new pod another name.
     let wait = pod.is_of("StatefulSet").then(|| {
         let action = Action::Wait { ready: vec![pod.uid.clone()] };

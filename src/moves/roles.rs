@@ -11,7 +11,7 @@ use crate::groups::{Client, Control, GroupKey, Seat};
 use crate::model::{PodKey, Str};
 use crate::safety::Restriction;
 use crate::snapshot::{PodInfo, View};
-use crate::steps::{Action, Brief, Command, Step};
+use crate::steps::{Action, Brief, Command, Label, Step};
 
 /// The time limit for the switchover command. The client times out sooner by itself, unless its
 /// node is gone.
@@ -74,15 +74,13 @@ impl RoleChange {
         has_role_of(&self.replica, &self.other) && has_role_of(&self.other, &self.replica)
     }
 
-    /// What to do, as the text of a step.
-    pub(crate) fn text(&self) -> String {
+    /// What to do, as a step without commands.
+    pub(crate) fn description(&self) -> Step {
         let [replica, other] = [&self.replica, &self.other].map(Seated::name);
         match self.is_switchover() {
-            true => format!("make {replica} the primary instead of {other}"),
-            false => format!(
-                "let the replicas {replica} and {other} exchange their masters. Take care: {}",
-                Restriction::OtherMaster
-            ),
+            true => Step::manual(format!("make {replica} the primary instead of {other}")),
+            false => Step::manual(format!("let {replica} and {other} exchange their masters"))
+                .adding(Label::Risk, [Restriction::OtherMaster]),
         }
     }
 
@@ -101,15 +99,15 @@ impl RoleChange {
         let (text, order) = match replica.seat.control {
             Control::CloudNativePg => {
                 let cluster = PodKey::new(group.namespace.clone(), group.cluster.clone());
-                (self.text(), promote_instance(&cluster, other.name(), replica.name()))
+                (self.description(), promote_instance(&cluster, other.name(), replica.name()))
             }
             Control::Client { client, take_over } if self.is_switchover() => {
                 let order = in_pod(&replica.pod, client, take_over(replica.name()));
-                (format!("{}. {CREDENTIALS}", self.text()), order)
+                (self.description().adding(Label::Fix, [CREDENTIALS]), order)
             }
             Control::Client { client, .. } => return self.swap(client),
         };
-        let order = Step::new(Action::Exec, text).with(self.checks()).with([order]);
+        let order = Step { action: Action::Exec, ..text }.with(self.checks()).with([order]);
         let wait = Step::manual(format!("wait until {}", self.until())).within(SWITCHOVER_MAX);
         vec![order.within(ORDER_MAX).briefly(self.brief()), wait.briefly(Brief::Omitted)]
     }
@@ -135,10 +133,10 @@ impl RoleChange {
             tell(member, &["info", "replication"]).pipe(is_up)
         });
 
-        let text =
-            format!("{}. So first turn off the failover of both. {CREDENTIALS}", self.text());
+        let text = ["first turn off the failover of both", CREDENTIALS];
         let hints = [&self.checks()[..], &no_failover("yes"), &follow].concat();
-        let mut exchange = Step::new(Action::Manual { hints }, text);
+        let mut exchange = self.description().adding(Label::Fix, text);
+        exchange.action = Action::Manual { hints };
         exchange.needs_person = vec![Restriction::OtherMaster.name()];
         let text = format!("when {}, turn their failover on again", self.until());
         let hints = [&self.checks()[..], &have_copied, &no_failover("no")].concat();
@@ -149,16 +147,9 @@ impl RoleChange {
     fn brief(&self) -> Brief {
         let Self { replica, other, .. } = self;
         let [here, there] = [replica, other].map(|it| format!("{} on {}", it.name(), it.node));
-        let database = self.group.database();
         Brief::Move(match self.is_switchover() {
-            true => format!("{database}: the primary changes from {there} to {here}"),
-            false => {
-                let risk = Restriction::OtherMaster;
-                format!(
-                    "{database}: {here} and {there} exchange their masters; a person has to do \
-                     this, because {risk}"
-                )
-            }
+            true => format!("switch the primary from {there} to {here}"),
+            false => format!("let {here} and {there} exchange their masters, by hand"),
         })
     }
 

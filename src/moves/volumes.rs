@@ -4,7 +4,7 @@ use crate::model::all_of;
 use crate::safety::{Grant, is_lost};
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
 use crate::snapshot::{NodeSet, PodInfo, View};
-use crate::steps::{Action, Brief, Command, Step, WAIT_MAX};
+use crate::steps::{Action, Command, Step, WAIT_MAX};
 
 const VOLUMES_NAMED_MAX: usize = 4;
 
@@ -42,8 +42,7 @@ pub(super) fn unknown_room(view: &View<'_>, pod: &PodInfo) -> Option<&'static st
             && !driver.is_some_and(|driver| driver.storage_capacity)
     });
     is_unknown.then_some(
-        "Check first that the new node has free storage: the cluster or its dump does not show it \
-         (csidrivers, csistoragecapacities)",
+        "the input does not show whether the new node has free storage, so check that first",
     )
 }
 
@@ -72,14 +71,11 @@ pub(super) fn retain(grant: &Grant) -> Option<Step> {
     }
 
     let text = format!(
-        "keep the old data: set the reclaim policy of {} to Retain. To bind it again, remove \
-         spec.claimRef.uid from the volume before its claim is created again. Delete it when you \
-         no longer need it",
+        "keep the old data: set the reclaim policy of {} to Retain. Delete the old data \
+         only when the database is healthy again",
         all_of(names, VOLUMES_NAMED_MAX)
     );
-    let note = "A member that gets a new volume loses its claim. The steps keep the old volume.";
-    let step = Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text);
-    Some(step.with(grant.retain()).briefly(Brief::Note(note)))
+    Some(Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text).with(grant.retain()))
 }
 
 /// Returns the commands that evict a pod and delete its claims. `is_recreated` says whether the

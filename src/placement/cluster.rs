@@ -231,25 +231,13 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::groups::{Catalogue, Preset};
+    use crate::groups::Catalogue;
     use crate::placement::{Declaration, HOST, Topology, ZONE};
     use crate::snapshot::{NodeInfo, PodInfo, Snapshot};
     use crate::testing::{node, pod};
 
-    const PRESET: &str = "
-name: db
-title: Database
-parts:
-- name: voters
-  match: {matchLabels: {app: db}}
-  cluster: cluster
-  initialPrimary: ordinal0
-  rule: majority
-  why: raft
-scheduler: {field: spec.schedulerName}
-defaultPlacement: none
-verified: {by: source, release: v1}
-";
+    const PART: &str = "name: voters, cluster: cluster, initialPrimary: ordinal0, rule: \
+        majority, why: raft";
 
     /// Nodes in the zones of their first letters, and clusters by the nodes of their members.
     fn cluster(nodes: &[&str], databases: &[(&str, &[&str])]) -> Snapshot {
@@ -258,7 +246,7 @@ verified: {by: source, release: v1}
             let labels = [(ZONE, &name[..1]), (HOST, name)];
             snapshot.set_node(NodeInfo::new(&node(name).labels(&labels).build()));
         }
-        let preset = Preset::parse("db", PRESET).unwrap();
+        let preset = crate::testing::preset(PART);
         snapshot.set_catalogue(Some(Catalogue::new(&[preset]).unwrap()));
         for (cluster, nodes) in databases {
             for (member, node) in nodes.iter().enumerate() {

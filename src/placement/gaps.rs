@@ -136,15 +136,17 @@ impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let names = |names: &BTreeSet<Str>| all_of(names, NAMES_MAX);
         match self {
-            Self::Nodes(nodes) if nodes.len() == 1 => write!(f, "node {} is missing", names(nodes)),
-            Self::Nodes(nodes) => write!(f, "nodes {} are missing", names(nodes)),
+            Self::Nodes(nodes) if nodes.len() == 1 => {
+                write!(f, "node {} is not in the input", names(nodes))
+            }
+            Self::Nodes(nodes) => write!(f, "nodes {} are not in the input", names(nodes)),
             Self::Label { key, nodes } if nodes.len() == 1 => {
                 write!(f, "node {} has no label {key}", names(nodes))
             }
             Self::Label { key, nodes } => write!(f, "nodes {} have no label {key}", names(nodes)),
             Self::DataLocation => f.write_str(
-                "Longhorn keeps only one copy of a volume, on any host, so one host may have the \
-                 data of several members",
+                "its Longhorn volumes have one replica each, and those of several members may \
+                 share a host",
             ),
             Self::Dependency(name) if name.is_empty() => {
                 f.write_str("it needs another database, whose address cannot be read")
@@ -157,14 +159,14 @@ impl fmt::Display for Gap {
                 "class {class} has the mode Immediate, so no scheduler places its volumes"
             ),
             Self::NoPrimary => f.write_str("no working member is labelled as the primary"),
-            Self::NoOperator => f.write_str("no pod of its operator works, so no failover happens"),
+            Self::NoOperator => f.write_str("its operator is down, so no failover happens"),
             Self::OperatorLost(name) => write!(
                 f,
                 "the failover waits for the operator {name}, whose pods are lost with the primary. \
                  Writes stop until Kubernetes replaces one, by default after {REPLACED_AFTER}"
             ),
             Self::NoPod(asker) => write!(f, "{asker} asks for members, but none has a pod"),
-            Self::NoExampleNode => f.write_str("it has a member that no example node takes"),
+            Self::NoExampleNode => f.write_str("a member fits on none of the example nodes"),
             Self::NewMembers(1) => f.write_str("1 member has no data yet"),
             Self::NewMembers(count) => write!(f, "{count} members have no data yet"),
             Self::ScaledToZero(set) => {
@@ -184,7 +186,7 @@ impl fmt::Display for Gap {
             }
             Self::Forbidden(kinds) => write!(f, "you may not list {}", names(kinds)),
             Self::CustomResource { resource, .. } => {
-                write!(f, "the custom resource that owns the pods ({resource}) is missing")
+                write!(f, "the custom resource that owns the pods ({resource}) was not found")
             }
         }
     }

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
+use super::caveats::ASK;
 use super::invocation::Invocation;
-use super::overview::ASK;
 use super::screen::{Screen, Tone};
-use crate::analysis::audit::GroupReport;
+use crate::analysis::audit::{GroupReport, Names};
 use crate::groups::{Fact, Origin};
 use crate::steps::printable;
 
@@ -18,11 +18,13 @@ pub(crate) fn assumptions_text(
     screen: &Screen,
 ) -> String {
     let mut text = String::new();
+    let names = Names::from_iter(groups.iter().map(|group| group.name()));
     for group in groups {
-        let needs = format!("{} needs {}.", group.name(), group.basis.needs);
+        let name = group.name();
+        let needs = format!("{} needs {}.", names.short(&name), group.basis.needs);
         text += &screen.paint(Tone::Headline, screen.wrap("", &needs).trim_end());
         text += "\n";
-        let outage = format!("Otherwise, the database {}.", group.health.outage.clause());
+        let outage = format!("With fewer, the database {}.", group.health.outage.would());
         text += &screen.wrap("  ", &outage);
         for other in &group.health.depends_on {
             text += &screen.wrap("  ", &format!("It also needs {other}."));
@@ -51,7 +53,7 @@ pub(crate) fn assumptions_text(
     if let Some(policy) = policy(groups).and_then(|one| serde_saphyr::to_string(&one).ok()) {
         let purpose = match groups.iter().any(|group| group.basis.needs_roles) {
             true => "A policy cannot confirm roles. To tell the scheduler about other pairs",
-            false => "To correct them",
+            false => "To correct an assumption",
         };
         text += &screen.wrap("", &format!("{purpose}, edit this policy and apply it:"));
         text.extend(policy.lines().map(|line| format!("  {}\n", printable(line))));
@@ -62,7 +64,7 @@ pub(crate) fn assumptions_text(
 fn sentence(fact: &Fact) -> String {
     let text = &fact.text;
     match (fact.origin, &fact.field) {
-        (Origin::Read, Some(field)) => format!("Read from {field}: {text}."),
+        (Origin::Read, Some(field)) => format!("Known from {field}: {text}."),
         (Origin::Unknown, Some(field)) => format!("Guessed, as {field} has no value here: {text}."),
         (Origin::Unknown, None) => format!("Not known: {text}."),
         (Origin::Assumed | Origin::Read, _) => format!("Assumed: {text}."),

@@ -1,13 +1,14 @@
 //! The answers of `what-if add`, and the nodes that `what-if lose` proposes.
 
+use super::card::Card;
 use super::figures::Cells;
 use super::headline::word;
-use super::screen::Screen;
-use super::steps::sentence;
+use super::screen::{Screen, Tone};
 use crate::model::{all_of, counted, plain};
 use crate::sim::capacity::{
     Capacity, Caveats, NamedDomain, NodePlan, NodesAfterLoss, Obstacle, ZoneRoom,
 };
+use crate::steps::{Label, sentence};
 
 const NAMES_SHOWN_MAX: usize = 4;
 
@@ -104,7 +105,7 @@ pub(crate) fn copies_verdict(plan: &NodePlan, count: usize, name: &str) -> Strin
 
 fn action(plan: &NodePlan) -> String {
     match plan.nodes() {
-        0 => "No new node is needed".to_owned(),
+        0 => "The existing nodes are enough".to_owned(),
         count => format!("Add {}", counted(count, "node")),
     }
 }
@@ -144,26 +145,37 @@ pub(crate) fn nodes_table(plan: &NodePlan, screen: &Screen) -> String {
     let rows = plan.add.iter();
     let rows =
         rows.map(|it| vec![cell(&it.pool), cell(&it.zone), it.count.to_string(), cell(&it.like)]);
-    let header = ["pool", "zone", "nodes to add", "like"].map(String::from).into();
+    let header = ["pool", "zone", "nodes to add", "like node"].map(String::from).into();
     unknown + &Cells { title: String::new(), header, rows: rows.collect() }.text(screen)
 }
 
 /// One recommendation: the plan that places the most pods.
 pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> String {
     let plan = found.nodes_to_rebuild.as_ref().unwrap_or(&found.nodes);
-    let condition = found
-        .nodes_to_rebuild
-        .as_ref()
-        .map_or("", |_| "The tied members can run elsewhere only if they give up their data. ");
-    let advice = match plan.is_safe == Some(false) && plan.first_pending.is_none() {
-        true => format!(
-            "{} to place the lost pods as safely as these pools allow: {}.",
-            action(plan),
-            why_unsafe(plan)
-        ),
-        false => nodes_verdict(plan, "the lost pods"),
+    let is_rebuild = found.nodes_to_rebuild.is_some();
+    let pods = if is_rebuild { "them" } else { "the lost pods" };
+    let is_unsafe = plan.is_safe == Some(false) && plan.first_pending.is_none();
+    let fix = match is_unsafe {
+        true => format!("{} to place {pods}.", action(plan)),
+        false => nodes_verdict(plan, pods),
     };
-    format!("\n{}{}", screen.wrap("", &format!("{condition}{advice}")), nodes_table(plan, screen))
+    if !is_rebuild && plan.is_safe == Some(true) && plan.nodes() == 0 {
+        return String::new();
+    } else if !is_rebuild && !is_unsafe {
+        return format!("\n{}{}", screen.wrap("", &fix), nodes_table(plan, screen));
+    }
+    let title = match is_rebuild {
+        true => "if the nodes are lost for good, the stranded pods need new volumes",
+        false => "the lost pods cannot be placed safely",
+    };
+    let card = Card::new("Afterwards", Tone::Warning, title)
+        .say(Label::Fix, &fix)
+        .say(
+            Label::Risk,
+            if is_rebuild { "a pod with a new volume starts without its data" } else { "" },
+        )
+        .say(Label::Risk, &if is_unsafe { why_unsafe(plan) } else { String::new() });
+    format!("\n{}{}", card.text(screen), nodes_table(plan, screen))
 }
 
 fn why_unsafe(plan: &NodePlan) -> String {
@@ -176,7 +188,7 @@ fn why_unsafe(plan: &NodePlan) -> String {
 fn reason(obstacle: &Obstacle) -> String {
     match obstacle {
         Obstacle::NoDatabase => "the pods are no database that Quorate knows".to_owned(),
-        Obstacle::Fragile => "a database can lose no member".to_owned(),
+        Obstacle::Fragile => "a database has no redundancy".to_owned(),
         Obstacle::TooFewDomains { level } => {
             format!("there are too few {}s for a database to survive the loss of one", word(level))
         }

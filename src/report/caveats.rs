@@ -1,9 +1,11 @@
 //! The lines below a headline: what all nodes share, what is down, and what is not known.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::headline::word;
+use super::headline::{names, word};
 use super::screen::Screen;
+use crate::analysis::audit::Finding;
+use crate::analysis::words::database;
 use crate::model::{all_of, counted};
 use crate::placement::map::Map;
 use crate::placement::{MapHealth, REGION};
@@ -13,41 +15,38 @@ const NAMES_SHOWN_MAX: usize = 4;
 /// The number of lines about what is not known.
 const GAPS_SHOWN_MAX: usize = 5;
 
-pub(super) fn caveats(map: &Map, health: &MapHealth, screen: &Screen) -> String {
-    caveat_lines(map, health).iter().map(|line| screen.wrap("", line)).collect()
-}
+/// Follows the assumptions that the answers of a database would replace.
+pub(super) const ASK: &str = "With --ask, Quorate asks the running database instead.";
 
 pub(super) fn caveat_lines(map: &Map, health: &MapHealth) -> Vec<String> {
-    let gaps = health
-        .databases
-        .iter()
-        .flat_map(|(name, health)| health.unknown.iter().map(move |gap| (name, gap)));
-    let domains = [examples(map, health), only_domains(map), down_domains(map, health)];
-    domains.into_iter().flatten().chain(gap_lines(gaps)).collect()
+    [domain_lines(map, health), gap_lines(map, health, |_| true)].concat()
+}
+
+pub(super) fn domain_lines(map: &Map, health: &MapHealth) -> Vec<String> {
+    let lines = [examples(map, health), only_domains(map), down_domains(map, health)];
+    lines.into_iter().flatten().collect()
 }
 
 /// Says what is made up, because the map shows it as it shows a real cluster.
 fn examples(map: &Map, health: &MapHealth) -> Option<String> {
     let has_default = health.has_default_namespace
         || map.databases.iter().any(|database| database.namespace == "default");
-    let more = if has_default { " An unknown namespace is shown as default." } else { "" };
+    let more = if has_default { " Objects without a namespace are in default." } else { "" };
     let places = if map.levels.is_empty() { "hosts" } else { "zones and hosts" };
     (health.has_example_nodes && !map.databases.is_empty())
-        .then(|| format!("The {places} are examples.{more}"))
+        .then(|| format!("The {places} are made up.{more}"))
 }
 
-/// A line for each thing that is not known. `gaps` has pairs of a database and such a thing.
-pub(super) fn gaps_text<'a>(
-    gaps: impl Iterator<Item = (&'a String, &'a String)>,
-    screen: &Screen,
-) -> String {
-    gap_lines(gaps).iter().map(|line| screen.wrap("", line)).collect()
-}
-
-fn gap_lines<'a>(gaps: impl Iterator<Item = (&'a String, &'a String)>) -> Vec<String> {
+/// A line for each thing that is not known about the groups that `is_shown` accepts.
+pub(super) fn gap_lines(
+    map: &Map,
+    health: &MapHealth,
+    is_shown: impl Fn(&String) -> bool,
+) -> Vec<String> {
+    let names = names(map);
     let mut databases: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for (database, gap) in gaps {
-        databases.entry(gap).or_default().push(database);
+    for (name, health) in health.databases.iter().filter(|(name, _)| is_shown(name)) {
+        health.unknown.iter().for_each(|gap| databases.entry(gap).or_default().push(name));
     }
     let mut gaps: Vec<_> = databases.into_iter().collect();
     gaps.sort_by_key(|(_, databases)| std::cmp::Reverse(databases.len()));
@@ -56,9 +55,7 @@ fn gap_lines<'a>(gaps: impl Iterator<Item = (&'a String, &'a String)>) -> Vec<St
     let more = format!("--output json shows {}.", counted(hidden, "more missing fact"));
     gaps.into_iter()
         .take(GAPS_SHOWN_MAX)
-        .map(|(gap, databases)| {
-            format!("Not known for {}: {gap}.", all_of(databases, NAMES_SHOWN_MAX))
-        })
+        .map(|(gap, databases)| format!("Not known for {}: {gap}.", names.all_of(databases)))
         .chain((hidden > 0).then_some(more))
         .collect()
 }
@@ -101,4 +98,23 @@ pub(super) fn down_domains(map: &Map, health: &MapHealth) -> Option<String> {
     names.extend(hosts.iter().map(|host| format!("host {}", host.name)));
 
     Some(format!("Down now: {}.", all_of(&names, NAMES_SHOWN_MAX)))
+}
+
+/// Stands for the findings about zones, if nothing shows that the user has zones. `fails` is
+/// whether one of them fails the command.
+pub(crate) fn zones_text(findings: &[&Finding], fails: bool, screen: &Screen) -> String {
+    if findings.is_empty() {
+        return String::new();
+    }
+    let names =
+        BTreeSet::from_iter(findings.iter().flat_map(|it| &it.group).map(|it| database(it)));
+    let names = all_of(names, NAMES_SHOWN_MAX);
+    let names = if names.is_empty() { names } else { format!(" ({names})") };
+    let code = if fails { " That makes the exit code 1." } else { "" };
+    let text = format!(
+        "{} about the example zones{names}.{code} If all your nodes are at one site, add \
+         --example-hosts. If they are in zones, add --example-zones.",
+        counted(findings.len(), "finding") + if findings.len() == 1 { " is" } else { " are" },
+    );
+    format!("\n{}", screen.wrap("", &text))
 }

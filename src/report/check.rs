@@ -2,11 +2,11 @@
 
 use serde::Serialize;
 
+use super::card::{Card, Depth};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
-use super::steps::StepsText;
 use crate::model::counted;
-use crate::steps::{self, Step, printable};
+use crate::steps::{self, Label, Step};
 
 /// One thing that has to be right.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -79,9 +79,8 @@ impl AdvisedCheck {
 }
 
 pub fn check_text(checks: &[Check], screen: &Screen) -> String {
-    let line = |command: &str| format!("  {}\n", printable(command));
-    let advice = |check: &Check| check.command.as_deref().map(line).unwrap_or_default();
-    render(&checks.iter().map(|check| (check, advice(check))).collect::<Vec<_>>(), false, screen)
+    let card = |check: &Check| card(check).command(Label::Run, check.command.clone());
+    render(&checks.iter().map(|check| (check, card(check))).collect::<Vec<_>>(), false, screen)
 }
 
 pub(crate) fn advised_text(
@@ -89,14 +88,23 @@ pub(crate) fn advised_text(
     invocation: &Invocation,
     screen: &Screen,
 ) -> String {
-    let steps = StepsText { invocation, screen, indent: "  " };
     let has_obstacle = checks.iter().any(|advised| advised.is_obstacle);
-    let checks = checks.iter().map(|advised| (&advised.check, steps.numbered(&advised.steps)));
+    let checks = checks.iter().map(|AdvisedCheck { check, steps, .. }| {
+        (check, card(check).fix(Label::Fix, steps, Depth::Commands, invocation))
+    });
     render(&checks.collect::<Vec<_>>(), has_obstacle, screen)
 }
 
-/// Each check comes with the lines of its advice.
-fn render(checks: &[(&Check, String)], has_obstacle: bool, screen: &Screen) -> String {
+fn card(check: &Check) -> Card {
+    let (mark, tone) = match check.state {
+        CheckState::Good => ("✓", Tone::Good),
+        CheckState::Problem => ("✗", Tone::Danger),
+        CheckState::Unknown => ("?", Tone::Faint),
+    };
+    Card::new(&format!("{mark} {}", check.name), tone, &check.text)
+}
+
+fn render(checks: &[(&Check, Card)], has_obstacle: bool, screen: &Screen) -> String {
     let count = |state: CheckState| checks.iter().filter(|(check, _)| check.state == state).count();
     let headline = match count(CheckState::Problem) {
         0 if has_obstacle => {
@@ -108,16 +116,6 @@ fn render(checks: &[(&Check, String)], has_obstacle: bool, screen: &Screen) -> S
         0 => "Found no problems.".to_owned(),
         problems => format!("Found {}.", counted(problems, "problem")),
     };
-    let mut text = screen.paint(Tone::Headline, &headline) + "\n\n";
-    for (check, advice) in checks {
-        let (mark, tone) = match check.state {
-            CheckState::Good => ("✓", Tone::Good),
-            CheckState::Problem => ("✗", Tone::Danger),
-            CheckState::Unknown => ("?", Tone::Faint),
-        };
-        let lines = screen.wrap("  ", &format!("{}: {}", check.name, check.text));
-        text += &lines.replacen(' ', &screen.paint(tone, mark), 1);
-        text += advice;
-    }
-    text
+    let cards = checks.iter().map(|(_, card)| card.text(screen));
+    screen.headline(&headline) + "\n" + &cards.collect::<String>()
 }

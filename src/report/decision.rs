@@ -118,12 +118,13 @@ pub(super) fn zones(report: &Explanation, screen: &Screen) -> String {
             (fit, true) => format!("{fit} of {} nodes fit", zone.nodes),
             (fit, false) => format!("{fit} of {} nodes fit; {reasons}", zone.nodes),
         };
-        text += &screen.wrap("  ", &format!("{}: {state}", zone.zone));
+        let line = screen.wrap("    ", &format!("{}: {state}", zone.zone));
+        text += line.strip_prefix("  ").unwrap_or(&line);
     }
     if text.is_empty() {
         text
     } else {
-        format!("\nNodes by zone (a node can have several reasons):\n{text}")
+        format!("\nWhy nodes reject the pod, by zone (a node can have several reasons):\n{text}")
     }
 }
 

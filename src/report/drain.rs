@@ -2,104 +2,130 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::headline::opening;
+use super::card::{self, Card};
+use super::headline::{opening, which};
+use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
-use crate::analysis::drain::{DrainReport, DrainStep, DrainedNode};
+use crate::analysis::audit::Names;
+use crate::analysis::drain::{DrainReport, DrainStep, DrainedNode, NO_CONTROLLER};
 use crate::analysis::present::Present;
 use crate::model::{all_of, counted};
-use crate::steps::printable;
+use crate::steps::{Command, Label, printable};
 use crate::waiting::in_words;
 
 /// The number of pods that a line names.
 const NAMES_SHOWN_MAX: usize = 5;
 
 pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
-    let headline = headline(report);
-    let text = screen.paint(Tone::Headline, screen.wrap("", &headline).trim_end()) + "\n";
-    text + &steps_text(&report.nodes, &report.pending_because, screen)
-        + &doubts_text(&unknown(report), screen)
-        + &doubts_text(&report.unknown_returns, screen)
-        + &unknown_budgets_text(&report.unknown_budgets, screen)
-        + &preemptions_text(report, screen)
-        + &waits_text(report, screen)
+    drain_text_for(report, &Invocation::plain(), screen)
 }
 
-/// `reasons` says why pods stay pending, unless they fit on no node.
-pub(super) fn steps_text(
-    nodes: &[DrainedNode],
-    reasons: &BTreeMap<String, String>,
-    screen: &Screen,
-) -> String {
+pub(crate) fn drain_text_for(report: &DrainReport, call: &Invocation, screen: &Screen) -> String {
+    let unknown = unknown(report);
+    let cards = (report.nodes.iter().flat_map(|node| blocks(report, node, call)))
+        .chain(pending(report))
+        .chain(waits(report))
+        .chain(doubts(&unknown, &report.now.names, call))
+        .chain(unknown_returns(&report.unknown_returns));
+    screen.headline(&headline(report))
+        + &steps_text(&report.nodes, screen)
+        + &preemptions_text(report, screen)
+        + &card::text(&card::merged(cards), screen)
+        + &unknown_budgets_text(&report.unknown_budgets, screen)
+}
+
+/// The pods that leave each node, in their order.
+pub(super) fn steps_text(nodes: &[DrainedNode], screen: &Screen) -> String {
     let mut text = String::new();
-    for node in nodes {
-        text += &format!("\n{}:\n", printable(&node.node));
-        if node.steps.is_empty() && node.blocked.is_empty() {
+    for node in nodes.iter().filter(|node| !node.steps.is_empty() || node.blocked.is_empty()) {
+        text += &format!("\nNode {}:\n", printable(&node.node));
+        if node.steps.is_empty() {
             text += "  No pod has to leave.\n";
         }
-        let mut earlier = None;
-        for step in &node.steps {
-            let when = match earlier {
-                None if node.steps.len() == 1 => "",
-                None => "First, ",
-                Some(1) => "When this pod runs on another node, ",
-                Some(_) => "When these pods run on other nodes, ",
-            };
-            earlier = Some(step.members.len() + step.other_pods);
+        for (index, step) in node.steps.iter().enumerate() {
+            let when = if index == 0 { "" } else { "Once the evicted pods run again, " };
             if !step.replaced_primaries.is_empty() {
                 let names = all_of(&step.replaced_primaries, NAMES_SHOWN_MAX);
-                let first = format!("The operator first replaces {names} as the primary.");
-                text += &screen.wrap("  ", &first);
+                text += &screen
+                    .wrap("  ", &format!("The operator switches the primary away from {names}."));
             }
             text += &screen.wrap("  ", &format!("{when}{}.", leaving(step)));
-            let (explained, refused): (Vec<_>, Vec<_>) =
-                step.pending.iter().partition(|pod| reasons.contains_key(*pod));
-            if !refused.is_empty() {
-                text += &screen.wrap("  ", &pending_text(step, &refused));
-            }
-            let more = explained.len().saturating_sub(NAMES_SHOWN_MAX);
-            for pod in explained.into_iter().take(NAMES_SHOWN_MAX) {
-                let reason = &reasons[pod];
-                text += &screen.wrap("  ", &format!("{pod} does not start again: {reason}."));
-            }
-            if more > 0 {
-                text += &screen.wrap("  ", &format!("--output json names {more} more."));
-            }
-        }
-        if node.is_stuck() {
-            let stuck = "The node is not ready. Its evicted pods stay Terminating, and kubectl \
-                         waits, until it returns, is deleted, or gets the out-of-service taint.";
-            text += &screen.wrap("  ", stuck);
-        }
-        for blocked in &node.blocked {
-            let because = screen.wrap("  ", &format!("Blocked: {}.", blocked.because));
-            text += &because.replacen("Blocked", &screen.paint(Tone::Danger, "Blocked"), 1);
         }
     }
     text
 }
 
-pub(super) fn doubts_text(doubts: &BTreeMap<String, String>, screen: &Screen) -> String {
-    let mut by_reason: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for (pod, reason) in doubts {
-        by_reason.entry(reason).or_default().push(pod);
-    }
-    let paragraphs = by_reason.into_iter().map(|(reason, pods)| {
-        let text = format!("Not known for {}: {reason}.", all_of(pods, NAMES_SHOWN_MAX));
-        format!("\n{}", screen.wrap("", &text))
+fn blocks(report: &DrainReport, node: &DrainedNode, call: &Invocation) -> Vec<Card> {
+    let card = |cause: &str| {
+        let title = format!("node {} cannot be drained", node.node);
+        Card::new("Blocked", Tone::Danger, title).say(Label::Cause, cause)
+    };
+    let blocked = node.blocked.iter().map(|it| match report.remedies.get(&it.blocked_by) {
+        Some((group, steps)) => card(&it.because).advise(steps, group.as_deref(), call),
+        None if it.blocked_by == NO_CONTROLLER => card(&it.because)
+            .say(Label::Fix, "add --force to kubectl drain")
+            .say(Label::Risk, "that deletes these pods for good"),
+        None => card(&it.because).say(Label::Fix, "add a node, or drain while all pods are ready"),
     });
-    paragraphs.collect()
+    let stuck = node.is_stuck().then(|| {
+        card("the node is not ready, so its evicted pods stay Terminating")
+            .say(Label::Fix, "bring the node back")
+            .say(Label::Or, "if it is surely powered off, taint it as out-of-service or delete it")
+    });
+    blocked.chain(stuck).collect()
+}
+
+fn pending(report: &DrainReport) -> impl Iterator<Item = Card> {
+    let pods = report.nodes.iter().flat_map(|node| &node.steps).flat_map(|step| &step.pending);
+    let pods = pods.map(|pod| (pod, report.pending_because.get(pod)));
+    by_reason(pods).take(NAMES_SHOWN_MAX).map(|(reason, pods)| {
+        let title = format!("{} would not start again", all_of(pods, NAMES_SHOWN_MAX));
+        let card = Card::new("Pending", Tone::Warning, title);
+        match reason {
+            Some(reason) => card.say(Label::Cause, reason),
+            None => card
+                .say(Label::Cause, "no other node fits")
+                .say(Label::Fix, "add a node before the drain, or uncordon this one afterwards"),
+        }
+    })
+}
+
+/// The databases that may stop, by the fact that is missing.
+pub(super) fn doubts(
+    doubts: &BTreeMap<String, String>,
+    names: &Names,
+    call: &Invocation,
+) -> impl Iterator<Item = Card> {
+    by_reason(doubts).map(|(reason, groups)| {
+        let title = format!("the effect on {} is not known", names.all_of(groups));
+        let card = Card::new("Unknown", Tone::Warning, title).say(Label::Cause, reason);
+        card.command(Label::More, call.line(&Command::quorate("audit")))
+    })
+}
+
+pub(super) fn unknown_returns(pods: &BTreeMap<String, String>) -> impl Iterator<Item = Card> {
+    by_reason(pods).map(|(reason, pods)| {
+        let title = format!("{} may not start again", all_of(pods, NAMES_SHOWN_MAX));
+        let card = Card::new("Unknown", Tone::Warning, title).say(Label::Cause, reason);
+        card.say(Label::Fix, "get each new pod ready before you drain the next node")
+    })
+}
+
+fn by_reason<'a, R: Ord>(
+    names: impl IntoIterator<Item = (&'a String, R)>,
+) -> impl Iterator<Item = (R, Vec<&'a String>)> {
+    let mut found: BTreeMap<R, Vec<&String>> = BTreeMap::new();
+    names.into_iter().for_each(|(name, reason)| found.entry(reason).or_default().push(name));
+    found.into_iter()
 }
 
 pub(super) fn unknown_budgets_text(databases: &BTreeSet<String>, screen: &Screen) -> String {
-    if databases.is_empty() {
-        return String::new();
-    }
     let text = format!(
-        "The PodDisruptionBudgets that operators create are not known for {}. A cluster or its \
-         dump has them.",
+        "Not checked: the PodDisruptionBudgets that an operator creates for {}. To check them, use \
+         the cluster or its dump.",
         all_of(databases, NAMES_SHOWN_MAX)
     );
-    format!("\n{}", screen.wrap("", &text))
+    if databases.is_empty() { String::new() } else { format!("\n{}", screen.wrap("", &text)) }
 }
 
 fn preemptions_text(report: &DrainReport, screen: &Screen) -> String {
@@ -107,10 +133,7 @@ fn preemptions_text(report: &DrainReport, screen: &Screen) -> String {
     let lists = [
         ("To get a node, evicted pods preempt", &report.preempted),
         ("No other node takes", &pending),
-        (
-            "In another order, or among equal victims, evicted pods preempt",
-            &report.may_be_preempted,
-        ),
+        ("In another order, evicted pods may preempt", &report.may_be_preempted),
     ];
     let sentences = lists.into_iter().filter(|(_, pods)| !pods.is_empty());
     let sentences =
@@ -120,34 +143,30 @@ fn preemptions_text(report: &DrainReport, screen: &Screen) -> String {
 }
 
 /// What happens to the members for which no safe node has room.
-fn waits_text(members: &DrainReport, screen: &Screen) -> String {
-    if members.without_safe_room.is_empty() {
-        return String::new();
-    }
-    let names = all_of(&members.without_safe_room, NAMES_SHOWN_MAX);
-    let mut text = format!("No safe node has room for {names}. ");
-    if let Some(seconds) = members.waits.iter().map(|wait| wait.seconds).max() {
-        text += &format!(
-            "Quorate lets {} wait up to {} for one, which can hold up the drain of other members. ",
-            all_of(members.waits.iter().map(|wait| &wait.pod), NAMES_SHOWN_MAX),
+fn waits(report: &DrainReport) -> Option<Card> {
+    let names = all_of(&report.without_safe_room, NAMES_SHOWN_MAX);
+    let wait = report.waits.iter().map(|wait| wait.seconds).max().map(|seconds| {
+        format!(
+            "Quorate lets {} wait up to {} for one, which can hold up the drain",
+            all_of(report.waits.iter().map(|wait| &wait.pod), NAMES_SHOWN_MAX),
             in_words(seconds),
-        );
-    }
-    text += "Without a safe node, a member shares a failure domain with another one. To avoid \
-             this, first add a node in a safe domain.";
-    format!("\n{}", screen.wrap("", &text))
+        )
+    });
+    let card = Card::new("At risk", Tone::Warning, format!("no safe node has room for {names}"))
+        .say(Label::Impact, &wait.unwrap_or_default())
+        .say(Label::Impact, "without a safe node, two members share a failure domain")
+        .say(Label::Fix, "first add a node in a safe domain");
+    (!report.without_safe_room.is_empty()).then_some(card)
 }
 
 fn headline(report: &DrainReport) -> String {
     let nodes: Vec<&str> = report.nodes.iter().map(|node| &*node.node).collect();
     let outcome = if report.may_complete {
         "may not complete"
+    } else if report.is_blocked() && report.may_add_node {
+        "would not complete on today's nodes"
     } else if report.is_blocked() {
-        if report.may_add_node {
-            "would not complete on today's nodes"
-        } else {
-            "would not complete"
-        }
+        "would not complete"
     } else if report.nodes.iter().any(DrainedNode::is_stuck) {
         "would evict pods, and then wait for a node that is not ready"
     } else if !report.may_block.is_empty() || report.waits_for_unsealing {
@@ -155,13 +174,17 @@ fn headline(report: &DrainReport) -> String {
     } else {
         &format!("would complete{}", unless(&report.unknown_budgets, &report.now))
     };
-    let opening = opening(report.now.down.union(&report.already_down), report.now.unread_charts);
+    let Present { down, unread_charts, names, .. } = &report.now;
+    let opening = opening(down.union(&report.already_down), *unread_charts, names);
     let mut sentences = vec![format!("{opening}kubectl drain {} {outcome}.", nodes.join(" "))];
     sentences.extend(report.may_block.iter().map(|reason| format!("{reason}.")));
     if report.waits_for_unsealing {
         sentences.push("It waits until moved members are unsealed.".to_owned());
     }
-    sentences.extend(databases(report, if opening.is_empty() { "" } else { "other " }));
+    sentences.extend(databases(
+        report,
+        which(down.len() + report.already_down.len(), *unread_charts > 0),
+    ));
 
     let pending = report.pending();
     if pending > 0 {
@@ -172,8 +195,7 @@ fn headline(report: &DrainReport) -> String {
         sentences.push(format!("It is not known whether {pods} would start again."));
     }
     if report.depends_on_chance {
-        let chance = "This is the worst of all orders that were tried: the order of the pods, or \
-                      the choice among equal nodes, can change it.";
+        let chance = "The result depends on the order of the pods, and this is the worst case.";
         sentences.push(chance.to_owned());
     }
     if let Some(orders) = report.orders_limited_to {
@@ -189,6 +211,7 @@ fn headline(report: &DrainReport) -> String {
 /// Sentences about what happens to the databases.
 fn databases(report: &DrainReport, other: &str) -> Vec<String> {
     let down = &report.already_down;
+    let names = &report.now.names;
     let outcomes = [
         (&report.stops - down, "would stop"),
         (&report.interrupted - down, "would be down until the evicted pods run on other nodes"),
@@ -197,9 +220,11 @@ fn databases(report: &DrainReport, other: &str) -> Vec<String> {
     let sentences: Vec<String> = outcomes
         .iter()
         .filter(|(names, _)| !names.is_empty())
-        .map(|(names, outcome)| format!("{} {outcome}.", all_of(names, names.len())))
-        .chain(doubts.map(|(name, reason)| format!("{name} may stop: {reason}.")))
-        .chain(unknown_stops(&unknown(report)).map(|text| text + "."))
+        .map(|(all, outcome)| {
+            format!("{} {outcome}.", all_of(all.iter().map(|it| names.short(it)), all.len()))
+        })
+        .chain(doubts.map(|(name, reason)| format!("{} may stop: {reason}.", names.short(name))))
+        .chain(unknown_stops(&unknown(report), names))
         .collect();
     if sentences.is_empty() { vec![format!("No {other}database would stop.")] } else { sentences }
 }
@@ -217,44 +242,23 @@ fn unknown(report: &DrainReport) -> BTreeMap<String, String> {
 /// What may still block a drain that completes with the objects that were read.
 pub(super) fn unless(unknown_budgets: &BTreeSet<String>, now: &Present) -> &'static str {
     match (unknown_budgets.is_empty(), now.unread_charts) {
-        (false, _) => ", unless the budget of an operator blocks it",
+        (false, _) => ", unless an operator-created PodDisruptionBudget blocks it",
         (true, 0) => "",
-        (true, _) => ", unless a budget in a chart blocks it",
+        (true, _) => ", unless a PodDisruptionBudget in a chart blocks it",
     }
 }
 
-/// The sentence for databases whose survival rests on a missing fact, without its full stop.
-pub(super) fn unknown_stops(unknown: &BTreeMap<String, String>) -> Option<String> {
-    let names = all_of(unknown.keys(), NAMES_SHOWN_MAX);
-    (!unknown.is_empty()).then(|| format!("It is not known whether {names} would stop"))
-}
-
-/// The pods of a step that fit on no other node.
-fn pending_text(step: &DrainStep, refused: &[&String]) -> String {
-    let pods = refused.len();
-    let are_all = pods == step.members.len() + step.other_pods;
-    match (are_all, pods) {
-        (true, 1) => "It stays Pending, because it fits on no other node.".to_owned(),
-        (true, _) => "They stay Pending, because they fit on no other node.".to_owned(),
-        (false, 1) => {
-            format!("{} stays Pending, because it fits on no other node.", refused[0])
-        }
-        (false, _) => {
-            let pods = all_of(refused, NAMES_SHOWN_MAX);
-            format!("{pods} stay Pending, because they fit on no other node.")
-        }
-    }
+/// The sentence for databases whose survival rests on a missing fact.
+pub(super) fn unknown_stops(unknown: &BTreeMap<String, String>, names: &Names) -> Option<String> {
+    let names = names.all_of(unknown.keys());
+    (!unknown.is_empty()).then(|| format!("It is not known whether {names} would stop."))
 }
 
 /// The members of databases by name, and the number of other pods.
 fn leaving(step: &DrainStep) -> String {
-    let others = match (step.members.is_empty(), step.other_pods) {
-        (_, 0) => String::new(),
-        (true, 1) => "1 pod that belongs to no database".to_owned(),
-        (true, pods) => format!("{pods} pods that belong to no database"),
-        (false, 1) => " and 1 other pod".to_owned(),
-        (false, pods) => format!(" and {pods} other pods"),
-    };
-    let leaves = if step.members.len() + step.other_pods == 1 { "leaves" } else { "leave" };
-    format!("{}{others} {leaves}", all_of(&step.members, NAMES_SHOWN_MAX))
+    let word = if step.members.is_empty() { "non-database pod" } else { "other pod" };
+    let others = (step.other_pods > 0).then(|| counted(step.other_pods, word));
+    let members = Some(all_of(&step.members, NAMES_SHOWN_MAX)).filter(|names| !names.is_empty());
+    let are = if step.members.len() + step.other_pods == 1 { "is" } else { "are" };
+    format!("{} {are} evicted", all_of(members.into_iter().chain(others), 2))
 }

@@ -42,7 +42,7 @@ const PLACEMENT: &Columns = &[
     ("neverStarted", "do not\nrun", Unit::Rare),
     ("pending", "pending\npods", Unit::Count),
     (EXPOSED, "one failure\nstops", Unit::Count),
-    ("fragile", "can lose\nno member", Unit::Rare),
+    ("fragile", "without\nredundancy", Unit::Rare),
     ("unknown", "not\nknown", Unit::Rare),
 ];
 /// A comparison shows these only if they differ.

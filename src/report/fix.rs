@@ -1,11 +1,11 @@
 //! The text of `quorate fix`: what is wrong, the changes, and what the API server says about them.
 
+use super::card::{self, Card, Depth, is_outlined};
 use super::invocation::Invocation;
-use super::places::places_text;
 use super::screen::{Screen, Tone};
-use super::steps::StepsText;
 use crate::analysis::audit::{Finding, Operation};
-use crate::steps::{Action, Brief, Step, by_hand};
+use crate::model::counted;
+use crate::steps::{Action, Label, all_by_hand};
 
 /// A change for a database.
 #[derive(Clone, Copy)]
@@ -25,86 +25,56 @@ pub fn fixes_text(
     invocation: &Invocation,
     screen: &Screen,
 ) -> String {
-    let printer = StepsText { invocation, screen, indent: "" };
-    changes_text(database, changes, screen, |steps| printer.remedy(steps))
+    fixes_outline(database, None, changes, invocation, screen)
 }
 
-/// The same with a line for each move, and how to go on. `scope` has the arguments that select the
-/// database.
+/// With a `scope`, which has the arguments that select the database, a move gets only one line.
 pub(crate) fn fixes_outline(
     database: &str,
-    scope: &[&str],
+    scope: Option<&[&str]>,
     changes: &[Fix<'_>],
     invocation: &Invocation,
     screen: &Screen,
 ) -> String {
-    let printer = StepsText { invocation, screen, indent: "" };
-    let mut text = changes_text(database, changes, screen, |steps| printer.outline(steps));
-
-    let mut steps = changes.iter().flat_map(|change| &change.finding.remedy.steps);
-    let command = |name, flags: &[&str]| invocation.command([&[name], scope, flags].concat());
-    if steps.clone().any(|step| step.brief != Brief::Text) {
-        let fix = command("fix", &["--commands"]);
-        text += &format!("\nTo get each step with its commands:\n  {fix}\n");
+    if changes.is_empty() {
+        return screen.wrap("", &format!("{database} has nothing to fix."));
     }
-    if steps.any(|step| matches!(step.action, Action::Evict { .. } | Action::ReplaceVolume { .. }))
-    {
-        let plan = command("plan", &[]);
-        text +=
-            &format!("To get a plan of moves, which Quorate can make with --apply:\n  {plan}\n");
+    let problems = counted(changes.len(), "problem");
+    let mut text = screen.headline(&format!("{database} has {problems}. Nothing was changed."));
+    for change in changes {
+        text += &card::text([&change.card(scope, invocation)], screen);
+        if change.is_accepted == Some(true) {
+            let accepted = screen.paint(Tone::Good, "In a dry run, the API server accepts this.");
+            text += &format!("  {accepted}\n");
+        }
+    }
+    let mut steps = changes.iter().flat_map(|change| &change.finding.remedy.steps);
+    let moves =
+        steps.any(|it| matches!(it.action, Action::Evict { .. } | Action::ReplaceVolume { .. }));
+    if let Some(scope) = scope.filter(|_| moves) {
+        let plan = invocation.command([&["plan"], scope].concat());
+        text += &format!("\nTo see a plan that Quorate can carry out with --apply:\n  {plan}\n");
     }
     text
 }
 
-fn changes_text(
-    database: &str,
-    changes: &[Fix<'_>],
-    screen: &Screen,
-    remedy: impl Fn(&[Step]) -> String,
-) -> String {
-    let several = match changes.len() {
-        0 => return screen.wrap("", &format!("{database}: there is nothing to repair.")),
-        1 => String::new(),
-        count => {
-            let text = format!("{database} has {count} problems, the worst first.");
-            screen.paint(Tone::Headline, screen.wrap("", &text).trim_end()) + "\n\n"
-        }
-    };
-    let changes = changes.iter().map(|change| change.text(screen, &remedy));
-    several + &changes.collect::<Vec<_>>().join("\n")
-}
-
 impl Fix<'_> {
-    fn text(&self, screen: &Screen, remedy: impl Fn(&[Step]) -> String) -> String {
-        let finding = self.finding;
-        let severity = format!("{:?}", finding.severity);
-        let group = finding.group.as_deref().unwrap_or_default();
-        let mut text = screen.wrap("", &format!("{severity}: {group}: {}.", finding.text));
-        text += &places_text(finding, usize::MAX);
-        let mut steps = finding.remedy.clone().with_patch(self.patch).steps;
+    fn card(&self, scope: Option<&[&str]>, invocation: &Invocation) -> Card {
+        let remedy = &self.finding.remedy;
+        let mut steps = remedy.clone().with_patch(self.patch).steps;
         let patch = steps
             .iter()
             .rposition(|step| step.is_manual() || matches!(step.action, Action::Patch { .. }));
-        if let Some(patch) = patch.filter(|_| self.rejected.is_some()) {
-            let refused = steps.split_off(patch);
-            steps.push(by_hand(format!("{} (rejected, see below)", refused[0].text), &refused));
+        if let Some((patch, why)) = patch.zip(self.rejected) {
+            let object = remedy.resource.as_deref().unwrap_or("object");
+            let risk = format!("the API server rejects this change of the {object}: {why}");
+            let refused = all_by_hand(&steps.split_off(patch));
+            steps.push(refused.adding(Label::Risk, [risk]));
         }
-        text += &format!("\n{}", remedy(&steps));
-        let tried = match (self.is_accepted, self.rejected) {
-            (Some(true), _) => screen.paint(Tone::Good, "The API server accepts this change."),
-            (_, Some(why)) => {
-                let text = format!(
-                    "The API server rejects this change of the {}: {}.",
-                    finding.remedy.resource.as_deref().unwrap_or("object"),
-                    why.trim_end_matches('.')
-                );
-                screen.paint(Tone::Danger, screen.wrap("", &text).trim_end())
-            }
-            _ => String::new(),
-        };
-        if !tried.is_empty() {
-            text += &format!("\n{tried} Nothing was changed.\n");
-        }
-        text
+        let scope = scope.filter(|_| is_outlined(&steps));
+        let depth = if scope.is_some() { Depth::Outline } else { Depth::Commands };
+        let more = scope.map(|it| invocation.command([&["fix"], it, &["--commands"]].concat()));
+        let card = Card::of(self.finding, usize::MAX).fix(Label::Fix, &steps, depth, invocation);
+        card.command(Label::More, more)
     }
 }

@@ -6,8 +6,8 @@ use rustc_hash::FxHashMap;
 
 use super::headline::word;
 use super::screen::{Screen, Tone};
-use crate::groups::Outage;
-use crate::model::Str;
+use crate::analysis::words::database;
+use crate::model::{Str, any_of};
 use crate::placement::map::{Database, Map};
 use crate::placement::{HOST, MapHealth, Rating};
 use crate::steps::printable;
@@ -17,7 +17,7 @@ const NAME_COLUMNS_MAX: usize = 32;
 /// Names are cut down to this if the map would otherwise have no domains.
 const NAME_COLUMNS_MIN: usize = 18;
 /// The last column needs at least this much.
-const STOPS_COLUMNS_MIN: usize = 16;
+const STOPS_COLUMNS_MIN: usize = 17;
 /// If a domain has more members, the map shows their number.
 const DOTS_MAX: usize = 3;
 /// The header of the column for members that wait.
@@ -26,14 +26,16 @@ const WAITING: &str = "no node";
 const NO_DOMAIN: &str = "?";
 /// A member that is down.
 const DOWN: &str = "×";
-/// What the last column shows if each host with a member would stop the database.
-const ANY_HOST: &str = "any of its hosts";
+/// What the last column shows if the names of the hosts would not fit.
+const ANY_HOST: &str = "each of its hosts";
 /// The header of the last column.
-const STOPS: &str = "stops without";
+const STOPS: &str = "weak point";
 
 /// The failure domains of one level, as columns.
 #[derive(Default)]
 struct GridColumns<'a> {
+    /// The levels of the two lines of the header.
+    levels: [&'a str; 2],
     headers: Vec<ColumnHeader<'a>>,
     /// The members of each row, by column.
     rows: Vec<BTreeMap<usize, GridCell>>,
@@ -66,8 +68,9 @@ struct ColumnHeader<'a> {
 
 /// The map of these databases, with what is down or not known.
 pub fn grid(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Screen) -> String {
-    let name_columns =
-        databases.iter().map(|database| printable(&database.name).chars().count()).max();
+    let (names, databases): (Vec<&str>, Vec<&Database>) = rows(map, health, databases).unzip();
+    let databases = databases.as_slice();
+    let name_columns = names.iter().map(|name| printable(name).chars().count()).max();
     let name_columns = name_columns.unwrap_or(0).min(NAME_COLUMNS_MAX);
     let stops: Vec<String> =
         databases.iter().map(|database| stops(map, health, database)).collect();
@@ -78,20 +81,26 @@ pub fn grid(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Scr
     let room = screen.columns.saturating_sub(waiting_columns + 6 + stops_columns);
     let columns = GridRows { map, health, databases }.columns(room, name_columns);
     let name_columns = name_columns.min((room - width(&columns.headers)).max(NAME_COLUMNS_MIN));
+    let name_columns = columns.levels.iter().fold(name_columns, |most, level| {
+        most.max(level.len().min(NAME_COLUMNS_MIN).saturating_sub(2))
+    });
     let other_columns = name_columns + waiting_columns + 6;
 
     let mut text = String::new();
     let indent = " ".repeat(name_columns + 4);
-    let [wider, names] = columns.lines();
+    let [wider, narrower] = columns.lines();
+    let [wide, narrow] = columns.levels.map(|level| cut(level, name_columns + 2));
+    let label = |level| screen.paint(Tone::Faint, &format!("{level:>0$}  ", name_columns + 2));
     if !wider.trim().is_empty() {
-        text += &format!("{indent}{}\n", screen.paint(Tone::Headline, wider.trim_end()));
+        text += &format!("{}{}\n", label(wide), screen.paint(Tone::Headline, wider.trim_end()));
     }
     let waiting = if waits { format!("  {WAITING}") } else { String::new() };
-    let header = format!("{names}{waiting}  {STOPS}");
-    text += &format!("{indent}{}\n", screen.paint(Tone::Faint, &header));
+    let last = if stops.iter().all(String::is_empty) { "" } else { STOPS };
+    let header = format!("{narrower}{waiting}  {last}");
+    text += &format!("{}{}\n", label(narrow), screen.paint(Tone::Faint, header.trim_end()));
     for (row, (database, stops)) in databases.iter().zip(stops).enumerate() {
         let (mark, tone) = mark(health.rating(map, database));
-        let name = cut(&database.name, name_columns);
+        let name = cut(names[row], name_columns);
         let left = screen.columns.saturating_sub(other_columns + width(&columns.headers));
         let waiting = match waits {
             true => {
@@ -111,6 +120,29 @@ pub fn grid(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Scr
             &format!("{indent}{}\n", screen.paint(Tone::Faint, &format!("{DOWN} member is down")));
     }
     text
+}
+
+/// The rows with their names. The parts of a database share one if they would all look the same.
+fn rows<'a>(
+    map: &Map,
+    health: &MapHealth,
+    shown: &[&'a Database],
+) -> impl Iterator<Item = (&'a str, &'a Database)> {
+    let look = |part: &Database| {
+        let mut hosts = Vec::from_iter(part.members.iter().map(|member| member.host));
+        hosts.sort_unstable();
+        let down = health.database(&part.name).down.keys().cloned().collect::<Vec<_>>();
+        (hosts, down, part.waiting.len(), health.rating(map, part), stops(map, health, part))
+    };
+    let mut parts: FxHashMap<&str, Vec<&Database>> = FxHashMap::default();
+    map.databases.iter().for_each(|it| parts.entry(database(&it.name)).or_default().push(it));
+    let mut seen = BTreeSet::new();
+    let rows = shown.iter().map(|part| {
+        let mut others = parts.get(database(&part.name)).into_iter().flatten();
+        let is_whole = others.all(|other| other.name == part.name || look(other) == look(part));
+        (if is_whole { database(&part.name) } else { &part.name }, *part)
+    });
+    Vec::from_iter(rows.filter(|(name, _)| seen.insert(*name))).into_iter()
 }
 
 /// The databases of a map by their ratings. Of those that one failure stops, the one comes first
@@ -140,28 +172,23 @@ fn mark(rating: Rating) -> (&'static str, Tone) {
 
 /// What the last column shows: the smallest failure domains that would stop a database.
 fn stops(map: &Map, health: &MapHealth, database: &Database) -> String {
+    let hosts = |names: BTreeSet<&str>| {
+        let named = format!("{} {}", word(HOST), any_of(&names, usize::MAX));
+        if names.len() == 1 || named.len() <= ANY_HOST.len() { named } else { ANY_HOST.to_owned() }
+    };
+    let down = &health.database(&database.name).down;
+    let up = database.members.iter().filter(|member| !down.contains_key(&member.pod));
+    let own: BTreeSet<&str> = up.map(|member| &*map.hosts[member.host].name).collect();
     match health.rating(map, database) {
-        Rating::Down => "has no quorum now".to_owned(),
-        Rating::Fragile if map.hosts.len() == 1 => "the only host".to_owned(),
-        Rating::Fragile => match (health.database(&database.name).outage, &*database.members) {
-            (Outage::ReadOnly | Outage::Unreachable, [only]) => {
-                format!("{} {}", word(HOST), map.hosts[only.host].name)
-            }
-            _ => ANY_HOST.to_owned(),
-        },
+        Rating::Down => "down now".to_owned(),
+        Rating::Fragile if own.is_empty() => ANY_HOST.to_owned(),
+        Rating::Fragile => hosts(own),
         Rating::AtRisk => {
-            let down = &health.database(&database.name).down;
             let domains = smallest(map, database);
-            let own: BTreeSet<usize> = database
-                .members
-                .iter()
-                .filter(|member| !down.contains_key(&member.pod))
-                .map(|member| member.host)
-                .collect();
             let are_hosts = domains.iter().all(|domain| domain.starts_with(word(HOST)));
             match domains.split_first() {
                 Some((first, [])) => first.clone(),
-                Some(_) if are_hosts && domains.len() == own.len() => ANY_HOST.to_owned(),
+                Some(_) if are_hosts && domains.len() == own.len() => hosts(own),
                 Some((first, others)) => format!("{first}, {} more", others.len()),
                 None => String::new(),
             }
@@ -173,7 +200,7 @@ fn stops(map: &Map, health: &MapHealth, database: &Database) -> String {
 }
 
 /// The domains that would stop a database and contain no smaller one that would.
-pub(super) fn smallest(map: &Map, database: &Database) -> Vec<String> {
+fn smallest(map: &Map, database: &Database) -> Vec<String> {
     let mut found: Vec<(BTreeSet<usize>, String)> = Vec::new();
     // The widest level comes first.
     for level in database.stops_without.iter().rev() {
@@ -210,13 +237,18 @@ impl<'a> GridRows<'a> {
         for level in (0..self.map.levels.len()).rev() {
             let domains: Vec<_> = hosts.iter().map(|host| host.domains[level].as_deref()).collect();
             if domains.iter().flatten().min() != domains.iter().flatten().max() {
-                levels.push(self.fill(&domains, &self.health.down_domains(self.map, level)));
+                let columns = self.fill(&domains, &self.health.down_domains(self.map, level));
+                let wider = level.checked_sub(1).map_or("", |wider| word(&self.map.levels[wider]));
+                levels.push(GridColumns {
+                    levels: [wider, word(&self.map.levels[level])],
+                    ..columns
+                });
             }
         }
         if levels.is_empty() {
             let names: Vec<_> = hosts.iter().map(|host| Some(&*host.name)).collect();
             let down = self.health.down_hosts.iter().map(|name| &**name).collect();
-            levels.push(self.fill(&names, &down));
+            levels.push(GridColumns { levels: ["", word(HOST)], ..self.fill(&names, &down) });
         }
         let [usual, most] = [name_columns, NAME_COLUMNS_MIN].map(|own| room.saturating_sub(own));
         let found = levels.iter_mut().position(|columns| columns.fit_into(usual));
@@ -260,7 +292,7 @@ impl<'a> GridRows<'a> {
             ColumnHeader { above, name, is_down: down.contains(path), dots, width: 0 }
         });
 
-        let mut columns = GridColumns { headers: headers.collect(), rows };
+        let mut columns = GridColumns { levels: [""; 2], headers: headers.collect(), rows };
         columns.set_widths();
         columns
     }
@@ -320,6 +352,7 @@ impl GridColumns<'_> {
             .collect();
         let prefix = common_prefix(&names);
         if self.headers.iter().all(|header| header.above.is_empty()) {
+            self.levels[0] = "";
             for header in &mut self.headers {
                 (header.above, header.name) =
                     (prefix, header.name.strip_prefix(prefix).unwrap_or(header.name));

@@ -7,14 +7,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::analysis::audit::level_word;
+use crate::analysis::audit::{Names, level_word};
 use crate::analysis::verdict::Verdict;
-use crate::model::{all_of, any_of, counted};
-use crate::placement::map::{DECLARED, Map};
+use crate::groups::Outage;
+use crate::model::{any_of, counted};
+use crate::placement::map::{DECLARED, Database, Map};
 use crate::placement::{HOST, MapHealth, Rating};
-
-/// How many databases that are down a forecast names.
-const DOWN_SHOWN_MAX: usize = 4;
 
 /// For example `2 of 6 databases would stop if a single host or rack failed.`
 pub fn headline(map: &Map) -> String {
@@ -42,17 +40,20 @@ pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
     if all == 0 {
         sentences.push(format!("Found no databases{within}."));
     } else if all > 1 && down == all {
-        sentences.push(format!("All {all} {database}s{within} have no quorum now."));
+        sentences.push(format!("All {all} {database}s{within} are down."));
     } else if down > 0 {
-        let have = if down == 1 { "has" } else { "have" };
-        sentences.push(format!("{} {have} no quorum now.", some(down)));
+        let are = if down == 1 { "is" } else { "are" };
+        sentences.push(format!("{} {are} down.", some(down)));
     }
-    sentences.extend(risk(map, at_risk, fragile, some));
+    let is_fixed = |it: &Database| health.database(&it.name).outage == Outage::ReadOnly;
+    let mut parts = map.databases.iter().filter(|it| health.rating(map, it) == Rating::Fragile);
+    let lack = if parts.any(is_fixed) { "a single point of failure" } else { "no redundancy" };
+    sentences.extend(risk(map, at_risk, (fragile, lack), some));
     if unknown > 0 {
         sentences.push(format!("{} may be at risk: not everything is known.", some(unknown)));
     }
     let unread = unread(health.unread_charts).filter(|_| !health.is_of_selection);
-    let is_whole = down == 0 && unread.is_none();
+    let which = which(down, unread.is_some());
     sentences.extend(unread);
     if down < all && at_risk + fragile + unknown == 0 {
         let no = match guessed {
@@ -60,21 +61,35 @@ pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
             1 => "If the guessed rule is right, no",
             _ => "If the guessed rules are right, no",
         };
-        let no = if is_whole { no.to_owned() } else { format!("{no} other") };
         let failure = failure(levels(map));
-        sentences.push(format!("{no} {database}{within} would stop if a single {failure} failed."));
+        sentences.push(format!(
+            "{no} {which}{database}{within} would stop if a single {failure} failed."
+        ));
     }
     sentences.join(" ")
 }
 
 /// The sentences with which a forecast starts: what is down now, and what was not read. They are
 /// empty or end with a space.
-pub(super) fn opening<'a>(down: impl IntoIterator<Item = &'a String>, charts: usize) -> String {
+pub(super) fn opening<'a>(
+    down: impl IntoIterator<Item = &'a String>,
+    charts: usize,
+    names: &Names,
+) -> String {
     let down = Vec::from_iter(down);
-    let have = if down.len() == 1 { "has" } else { "have" };
-    let down = (!down.is_empty())
-        .then(|| format!("{} {have} no quorum now.", all_of(down, DOWN_SHOWN_MAX)));
+    let are = if down.len() == 1 { "is" } else { "are" };
+    let down = (!down.is_empty()).then(|| format!("{} {are} down already.", names.all_of(down)));
     down.into_iter().chain(unread(charts)).map(|sentence| sentence + " ").collect()
+}
+
+/// Which databases a verdict is about that follows those that are down or were not read.
+pub(super) fn which(down: usize, has_unread: bool) -> &'static str {
+    let rest = if has_unread { "checked " } else { "" };
+    if down > 0 { "other " } else { rest }
+}
+
+pub(super) fn names(map: &Map) -> Names {
+    map.databases.iter().map(|database| database.name.clone()).collect()
 }
 
 fn unread(charts: usize) -> Option<String> {
@@ -83,12 +98,11 @@ fn unread(charts: usize) -> Option<String> {
         .then(|| format!("{} {were} not read, and may have databases.", counted(charts, "chart")))
 }
 
-/// The sentence about the working databases that a single failure would stop. None if there are
-/// none.
+/// The sentence about the working databases that a single failure would stop, if there are any.
 fn risk(
     map: &Map,
     at_risk: usize,
-    fragile: usize,
+    (fragile, lack): (usize, &str),
     some: impl Fn(usize) -> String,
 ) -> Option<String> {
     Some(match (at_risk, fragile) {
@@ -96,13 +110,8 @@ fn risk(
         (0, _) if map.hosts.len() == 1 => {
             format!("{} would stop if the only host failed.", some(fragile))
         }
-        (0, 1) => {
-            format!("{} would stop if one of its hosts failed: it can lose no member.", some(1))
-        }
-        (0, _) => format!(
-            "{} would stop if one of their hosts failed: they can lose no member.",
-            some(fragile)
-        ),
+        (0, 1) => format!("{} has {lack}.", some(1)),
+        (0, _) => format!("{} have {lack}.", some(fragile)),
         _ => {
             let stopping: BTreeSet<&str> = map
                 .databases
@@ -114,7 +123,8 @@ fn risk(
             let named = levels(map).into_iter().filter(|level| stopping.contains(level));
             let more = match fragile {
                 0 => String::new(),
-                _ => format!(" {fragile} more can lose no member at all."),
+                1 => format!(" Another has {lack}."),
+                _ => format!(" {fragile} others have {lack}."),
             };
             let failure = failure(named.collect());
             format!("{} would stop if a single {failure} failed.{more}", some(at_risk))

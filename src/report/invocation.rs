@@ -19,6 +19,11 @@ impl Invocation {
         Self { program: program.into(), cluster }
     }
 
+    /// For text that does not know how the user has called the program.
+    pub(crate) fn plain() -> Self {
+        Self::new("quorate", Vec::new())
+    }
+
     /// The command line for these arguments and the same cluster.
     pub fn command<'a>(&'a self, arguments: impl IntoIterator<Item = &'a str>) -> String {
         let flags = self.cluster.iter().map(|flag| &**flag);

@@ -4,6 +4,7 @@ mod assumptions;
 mod audit_v1;
 pub(crate) mod bench;
 pub(crate) mod capacity;
+mod card;
 mod caveats;
 mod check;
 mod comparison;
@@ -15,16 +16,16 @@ mod grid;
 mod headline;
 mod invocation;
 mod junit;
-mod outline;
+
 mod overview;
 pub mod page;
-mod places;
+
+mod loss;
 mod plan;
-mod recovery;
 mod sarif;
 mod screen;
 mod simulation;
-mod steps;
+
 pub(crate) mod sweep;
 mod table;
 pub(crate) mod timeline;
@@ -34,10 +35,12 @@ mod why;
 
 pub(crate) use assumptions::assumptions_text;
 pub(crate) use audit_v1::audit_v1;
+pub(crate) use caveats::zones_text;
 pub(crate) use check::{AdvisedCheck, advised_text};
 pub use check::{Check, CheckState, check_text};
 pub(crate) use decision::{decision_text, recorded_text};
 pub use drain::drain_text;
+pub(crate) use drain::drain_text_for;
 pub(crate) use figures::csv;
 pub(crate) use fix::fixes_outline;
 pub use fix::{Fix, fixes_text};
@@ -46,17 +49,16 @@ pub(crate) use headline::headline_now;
 pub use invocation::Invocation;
 pub use junit::junit;
 pub(crate) use junit::junit_failing_on;
-pub(crate) use overview::loss_text;
-pub use overview::{Overview, if_lost_text};
-pub(crate) use places::zones_text;
+pub use loss::if_lost_text;
+pub(crate) use loss::{loss_text, recovery_text};
+pub use overview::Overview;
 pub(crate) use plan::PlanCall;
 pub use plan::PlanText;
-pub(crate) use recovery::recovery_text;
+
 pub use sarif::sarif;
 pub use screen::{Screen, Tone};
 pub(crate) use simulation::{SimulationView, input_notes};
-#[cfg(feature = "kubernetes")]
-pub(crate) use steps::sentence;
+
 pub use table::table;
 pub(crate) use upgrade::upgrade_text;
 pub use why::{Detail, waiting_text};

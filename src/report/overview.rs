@@ -2,20 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::caveats::{caveats, gaps_text};
+use super::card::{self, Card, PLACES_SHOWN_MAX};
+use super::caveats::{ASK, domain_lines, gap_lines, zones_text};
 use super::grid::{grid, worst_first};
-use super::headline::{headline_now, opening, within};
+use super::headline::{headline_now, names};
 use super::invocation::Invocation;
-use super::places::{PLACES_SHOWN_MAX, places_text, zones_text};
+use super::loss::loss_text;
 use super::screen::{Screen, Tone};
-use super::steps::StepsText;
 use crate::analysis::audit::{
-    AuditReport, Finding, FindingKind, Gate, IfLost, LostGroup, Severity, Unknown,
+    AuditReport, Finding, FindingKind, Gate, Names, Remedy, Severity, Unknown,
 };
-use crate::groups::Outage;
+use crate::analysis::words::database;
 use crate::model::{Str, all_of, counted};
 use crate::placement::map::Map;
-use crate::steps::{Action, Command, Step};
+use crate::steps::{Command, Label};
 
 /// The number of databases in the map. `--verbose` shows all.
 const DATABASES_SHOWN_MAX: usize = 20;
@@ -23,8 +23,6 @@ const DATABASES_SHOWN_MAX: usize = 20;
 const FINDINGS_SHOWN_MAX: usize = 5;
 /// The number of names in a line.
 const NAMES_SHOWN_MAX: usize = 4;
-/// Follows the assumptions that the answers of a database would replace.
-pub(super) const ASK: &str = "With --ask, Quorate asks the running database instead.";
 
 /// What to print, and how.
 #[derive(Clone, Copy)]
@@ -46,23 +44,33 @@ impl Overview<'_> {
     /// decide about the exit code.
     pub(crate) fn text_folding(&self, zones: Option<&[Gate]>) -> String {
         let screen = self.screen;
-        let headline = screen.wrap("", &headline_now(self.map, &self.report.health));
-        let mut text = screen.paint(Tone::Headline, headline.trim_end()) + "\n";
-        text += &caveats(self.map, &self.report.health, screen);
+        let health = &self.report.health;
+        let mut findings = self.findings(zones.is_some() && !self.is_verbose);
+        let most = if self.is_verbose { findings.len() } else { FINDINGS_SHOWN_MAX };
+        // A gap that a finding below is sure to name needs no line here.
+        let is_hidden = |name: &String| {
+            let is_own = |it: &&&Finding| it.group.as_ref() == Some(name);
+            let shown = findings.iter().take(most).filter(is_own);
+            shown.filter(|it| it.kind == FindingKind::Incomplete && it.domains.is_empty()).count()
+                < health.database(name).unknown.len()
+        };
+        let mut text = screen.headline(&headline_now(self.map, health));
+        text += &screen.paragraphs(&domain_lines(self.map, health));
+        text += &screen.paragraphs(&gap_lines(self.map, health, is_hidden));
         text += &unknown(&self.report.unknown, screen);
         if self.report.drains_left_out > 0 {
             let nodes = counted(self.report.drains_left_out, "node");
-            let line = format!(
-                "Not checked, because the cluster is large: whether the drains of {nodes} end."
-            );
+            let line = format!("Not checked, because the cluster is large: the drains of {nodes}.");
             text += &screen.wrap("", &line);
         }
         if let Some(if_lost) = &self.report.if_lost {
-            text += &format!("\n{}", if_lost_text(if_lost, self.map.namespace.as_deref(), screen));
+            let namespace = self.map.namespace.as_deref();
+            text += &format!("\n{}", loss_text(if_lost, namespace, true, self.invocation, screen));
         }
         text += &self.databases();
-        text += &self.guesses();
-        text += &self.findings(zones.is_some() && !self.is_verbose);
+        let budgets = findings.pop_if(|it| !self.is_verbose && it.kind == FindingKind::NoBudget);
+        let names = &names(self.map);
+        text += &self.cards(findings, most, names);
         if let Some(gates) = zones {
             let folded =
                 Vec::from_iter(self.report.findings.iter().filter(|it| it.is_of_example_zones));
@@ -70,7 +78,8 @@ impl Overview<'_> {
                 folded.iter().any(|it| gates.iter().any(|gate| gate.fails(self.report, it)));
             text += &zones_text(&folded, fails, screen);
         }
-        text += &self.missing_budgets();
+        text += &card::text(&budgets.map(|it| self.card(it, names)), screen);
+        text += &self.guesses();
         text += &self.accepted();
         if self.is_verbose {
             text += &self.figures();
@@ -120,48 +129,53 @@ impl Overview<'_> {
         let more = self.more(lines.len().saturating_sub(most), "assumption");
         let command = Command::quorate("assumptions").operand(first);
         let shown: String = shown.chain(can_ask.then(|| self.screen.wrap("", ASK))).collect();
-        format!("\n{shown}  {}\n{more}", self.invocation.line(&command))
+        format!("\n{shown}  More:   {}\n{more}", self.invocation.line(&command))
     }
 
-    /// One sentence for all databases that lack a budget. `--verbose` shows it as a finding.
-    fn missing_budgets(&self) -> String {
-        let mut findings = self.report.findings.iter().filter(|_| !self.is_verbose);
-        let finding = findings.find(|finding| finding.kind == FindingKind::NoBudget);
-        finding.map_or_else(String::new, |finding| {
-            let text = self.screen.wrap("", &format!("{}.", finding.text));
-            format!("\n{text}{}", places_text(finding, self.places_shown()))
-        })
+    /// The findings to show. Without `--verbose`, the minor ones are left out, unless they say what
+    /// is not known about a database, or that budgets are missing.
+    fn findings(&self, folds_zones: bool) -> Vec<&Finding> {
+        // A pod that is down gives a finding for each requirement in which it counts.
+        let mut known: BTreeMap<_, Vec<&Remedy>> = BTreeMap::new();
+        let mut findings = Vec::new();
+        for finding in &self.report.findings {
+            let Finding { severity, kind, group, domains, remedy, .. } = finding;
+            let is_gap = *kind == FindingKind::Incomplete && group.is_some() && domains.is_empty();
+            let matters = *severity < Severity::Low || is_gap || *kind == FindingKind::NoBudget;
+            let remedies =
+                known.entry((group.as_deref().map(database), kind, domains)).or_default();
+            let is_new = group.is_none() || is_gap || !remedies.contains(&remedy);
+            remedies.extend(group.as_ref().map(|_| remedy));
+            let is_folded = folds_zones && finding.is_of_example_zones;
+            let is_shown = self.is_verbose || (matters && is_new && !is_folded);
+            findings.extend(is_shown.then_some(finding));
+        }
+        findings
     }
 
-    fn findings(&self, folds_zones: bool) -> String {
-        let is_shown = |finding: &&Finding| {
-            (self.is_verbose || finding.severity < Severity::Low)
-                && !(folds_zones && finding.is_of_example_zones)
-        };
-        let mut findings: Vec<&Finding> = self.report.findings.iter().filter(is_shown).collect();
-        let merged = self.merge_single_members(&mut findings);
-        findings.extend(&merged);
-        let mut problems = BTreeSet::new();
-        findings.retain(|it| self.is_verbose || problem(it).is_none_or(|it| problems.insert(it)));
-        let most = if self.is_verbose { findings.len() } else { FINDINGS_SHOWN_MAX };
-        let mut text = String::new();
-        for finding in findings.iter().take(most) {
-            text += &format!("\n{}", self.finding(finding));
+    fn cards(&self, mut findings: Vec<&Finding>, most: usize, names: &Names) -> String {
+        let single = self.single_members(&mut findings);
+        let cards = card::merged(findings.into_iter().map(|it| self.card(it, names)).chain(single));
+        let more = self.more(cards.len().saturating_sub(most), "finding");
+        let space = if more.is_empty() { "" } else { "\n" };
+        card::text(cards.iter().take(most), self.screen) + space + &more
+    }
+
+    fn card(&self, finding: &Finding, names: &Names) -> Card {
+        let most = if self.is_verbose { usize::MAX } else { PLACES_SHOWN_MAX };
+        let group = finding.group.as_deref();
+        let card = Card::of(finding, most).advise(&finding.remedy.steps, group, self.invocation);
+        let facts = finding.domains.iter().map(Str::to_string);
+        let facts = facts.chain([format!("{:?}", (finding.kind, finding.takes_quorum))]);
+        match group.filter(|_| finding.kind != FindingKind::DrainBlocked && !self.is_verbose) {
+            Some(group) => card.about(names.short(group), facts),
+            None => card,
         }
-        if findings.len() > most {
-            text += "\n";
-        }
-        text += &self.more(findings.len().saturating_sub(most), "finding");
-        if findings.iter().any(|finding| finding.kind == FindingKind::DrainBlocked) {
-            let command = self.invocation.line(&Command::quorate("what-if upgrade"));
-            text += &format!("\nBefore a node upgrade:\n  {command}\n");
-        }
-        text
     }
 
     /// Takes out the findings about drains that the only member of a database blocks, and returns
-    /// one for all. `--verbose` and the JSON keep them apart, because each has its own remedy.
-    fn merge_single_members(&self, findings: &mut Vec<&Finding>) -> Option<Finding> {
+    /// one card for all. `--verbose` and the JSON keep them apart, because each has its own remedy.
+    fn single_members(&self, findings: &mut Vec<&Finding>) -> Option<Card> {
         let single = self.report.groups.iter().filter(|group| group.size == 1);
         let single: BTreeSet<String> = single.map(|group| group.name()).collect();
         let is_merged = |it: &Finding| {
@@ -172,50 +186,23 @@ impl Overview<'_> {
 
         let merged: Vec<&Finding> = findings.extract_if(.., |it| is_merged(it)).collect();
         let nodes: BTreeSet<&Str> = merged.iter().flat_map(|it| &it.domains).collect();
-        let text = format!(
-            "{} cannot be drained: PodDisruptionBudgets keep the only members of {}",
-            match self.report.health.has_example_nodes {
-                true => "some nodes".to_owned(),
-                false => all_of(nodes, NAMES_SHOWN_MAX),
-            },
-            all_of(merged.iter().flat_map(|it| &it.group), NAMES_SHOWN_MAX),
+        let word = if nodes.len() == 1 { "node" } else { "nodes" };
+        let nodes = format!("{word} {}", all_of(nodes, NAMES_SHOWN_MAX));
+        let nodes = if self.report.health.has_example_nodes { "some nodes" } else { &nodes };
+        let groups = Vec::from_iter(merged.iter().flat_map(|it| &it.group));
+        let cause = format!(
+            "{} have one member each, and their PodDisruptionBudgets block its eviction",
+            names(self.map).all_of(&groups)
         );
-        let first = *merged.first()?;
-        let fix = Step::inspect("see what helps", Command::quorate("fix").operands(&first.group));
-        let places = merged.iter().flat_map(|it| it.places.clone()).collect();
-        let changed_by = merged.iter().flat_map(|it| it.changed_by.clone()).collect();
-        Some(Finding { text, group: None, remedy: fix.into(), places, changed_by, ..first.clone() })
-    }
-
-    /// One finding, and one command or sentence that helps.
-    fn finding(&self, finding: &Finding) -> String {
-        let tone = match finding.severity {
-            Severity::Critical | Severity::High => Tone::Danger,
-            Severity::Medium => Tone::Warning,
-            Severity::Low | Severity::Info => Tone::Faint,
-        };
-        let severity = format!("{:?}", finding.severity);
-        let subject = finding.group.as_ref().map_or_else(String::new, |group| format!("{group}: "));
-        let text = self.screen.wrap("", &format!("{severity}: {subject}{}.", finding.text));
-        let text = text.replacen(&severity, &self.screen.paint(tone, &severity), 1);
-        let remedy = &finding.remedy;
-        let steps = StepsText { invocation: self.invocation, screen: self.screen, indent: "  " };
-        // `quorate fix` has room for sequences and long commands.
-        let is_short = |step: &Step| match &step.action {
-            Action::Manual { hints } => hints.is_empty(),
-            Action::Inspect | Action::Wait { .. } => true,
-            _ => false,
-        };
-        let is_own =
-            |step: &Step| step.commands.iter().any(|command| command.own_arguments().is_some());
-        let help = match &finding.group {
-            Some(group) if !remedy.steps.iter().all(is_short) => {
-                format!("  {}\n", self.invocation.line(&Command::quorate("fix").operand(group)))
-            }
-            _ if remedy.steps.iter().all(is_own) => steps.commands(&remedy.steps),
-            _ => steps.remedy(&remedy.steps),
-        };
-        text + &places_text(finding, self.places_shown()) + &help
+        let places = Vec::from_iter(merged.iter().flat_map(|it| it.places.clone()));
+        let patches = Vec::from_iter(merged.iter().flat_map(|it| it.changed_by.clone()));
+        let fix = Command::quorate("fix").operand(database(groups.first()?));
+        let card = Card::new("Medium", Tone::Warning, format!("{nodes} cannot be drained"))
+            .say(Label::Cause, &cause)
+            .places(&places, "", PLACES_SHOWN_MAX)
+            .places(&patches, " (may change it)", PLACES_SHOWN_MAX)
+            .say(Label::Fix, "give each a second member, or let its budget allow the eviction");
+        Some(card.command(Label::More, self.invocation.line(&fix)))
     }
 
     /// What users have accepted, a line for each database.
@@ -223,7 +210,9 @@ impl Overview<'_> {
         let accepted = self.report.accepted.iter();
         let accepted = accepted.filter_map(|one| Some((one.finding.group.as_ref()?, &one.reason)));
         let accepted: BTreeMap<_, _> = accepted.collect();
+        let names = names(self.map);
         let lines = accepted.into_iter().map(|(group, reason)| {
+            let group = names.short(group);
             format!("\n{}", self.screen.wrap("", &format!("Accepted: {group}: {reason}")))
         });
         lines.collect()
@@ -236,22 +225,18 @@ impl Overview<'_> {
         let mut text = format!("Checked {}.", checked.join(" and "));
         if risk.groups > 0 && !self.report.health.has_example_nodes {
             text += &format!(
-                " If two random hosts failed at the same time, at least one database would stop \
-                 with a probability of {:.1} %. Databases that can lose no member do not count.",
+                " {:.1} % of the possible two-host failures would stop a database. Databases \
+                 without redundancy are not counted.",
                 risk.p_any_lost_two_hosts * 100.0
             );
         }
         if primaries.max > primaries.ideal {
             text += &format!(
-                " One host has {} of {} primaries; it would have {} if they were spread evenly.",
+                " One host has {} of {} primaries. An even spread would give it {}.",
                 primaries.max, primaries.total, primaries.ideal
             );
         }
         format!("\n{}", self.screen.wrap("", &text))
-    }
-
-    fn places_shown(&self) -> usize {
-        if self.is_verbose { usize::MAX } else { PLACES_SHOWN_MAX }
     }
 
     fn more(&self, count: usize, word: &str) -> String {
@@ -263,13 +248,6 @@ impl Overview<'_> {
     }
 }
 
-/// What tells one problem of a database from another. A pod that is down, or a domain with too many
-/// members, gives a finding for each requirement in which they count. The worst one is enough.
-fn problem(finding: &Finding) -> Option<(Vec<&str>, FindingKind, &[Str], &str)> {
-    let database = finding.group.as_ref()?.splitn(3, '/').take(2).collect();
-    Some((database, finding.kind, &finding.domains, &finding.remedy.text))
-}
-
 /// Nothing is known about these pods, so the rest of the output does not cover them.
 fn unknown(unknown: &Unknown, screen: &Screen) -> String {
     let names = all_of(unknown.namespaces.keys(), NAMES_SHOWN_MAX);
@@ -279,64 +257,4 @@ fn unknown(unknown: &Unknown, screen: &Screen) -> String {
         pods => format!("{pods} pods with persistent volumes belong"),
     };
     screen.wrap("", &format!("Not checked: {pods} to no known database (in {names})."))
-}
-
-/// Which databases of a namespace, or of all, stop if the given failure domains fail.
-pub fn if_lost_text(if_lost: &IfLost, namespace: Option<&str>, screen: &Screen) -> String {
-    loss_text(if_lost, namespace, true, screen)
-}
-
-/// The same, but it suggests `--ask` only if the databases exist.
-pub(crate) fn loss_text(
-    if_lost: &IfLost,
-    namespace: Option<&str>,
-    is_real: bool,
-    screen: &Screen,
-) -> String {
-    let lost: Vec<String> = if_lost.lost.iter().map(|lost| named(lost)).collect();
-    let hosts = match if_lost.hosts {
-        _ if if_lost.lost.iter().all(|lost| lost.starts_with("host=")) => String::new(),
-        hosts => format!(" ({})", counted(hosts, "host")),
-    };
-    // Parts of the same database only differ after the second slash.
-    let databases: BTreeSet<Vec<&str>> =
-        if_lost.groups.iter().map(|one| one.group.splitn(3, '/').take(2).collect()).collect();
-    let within = within(namespace);
-    let opening = opening(&if_lost.down, if_lost.unread_charts);
-    let other = if opening.is_empty() { "" } else { "other " };
-    let result = match databases.len() {
-        0 if if_lost.unknown.is_empty() => {
-            let doubt = if if_lost.can_ask { ", unless roles have changed" } else { "" };
-            format!("no {other}database{within} would stop{doubt}")
-        }
-        0 => format!("it is not known whether a database{within} would stop"),
-        several => format!("{}{within} would stop", counted(several, &format!("{other}database"))),
-    };
-
-    let answer = format!("{opening}If {}{hosts} failed, {result}.", lost.join(" and "));
-    let mut text = screen.wrap("", &answer);
-    for group in &if_lost.groups {
-        let LostGroup { group: name, left, needed, unit, outage, dependency, .. } = group;
-        let left = counted(*left as usize, unit);
-        let line = match (dependency, outage) {
-            (Some(other), _) => format!("{name} needs {other}, which would stop."),
-            (None, Outage::Stops) => format!("{name} would have {left} left, and needs {needed}."),
-            (None, outage) => format!("Without {name}, the database {}.", outage.clause()),
-        };
-        text += &screen.wrap("  ", &line);
-    }
-    for (name, guess) in if_lost.assumed.iter().take(DATABASES_SHOWN_MAX) {
-        text += &screen.wrap("", &format!("Assumed for {name}: {guess}."));
-    }
-    text.extend((is_real && if_lost.can_ask).then(|| screen.wrap("", ASK)));
-    text + &gaps_text(if_lost.unknown.iter(), screen)
-}
-
-/// `host=a1` as `host a1`.
-fn named(lost: &str) -> String {
-    match lost.split_once('=') {
-        Some((level, name)) if !level.contains('/') => format!("{level} {name}"),
-        Some(_) => format!("the nodes with {lost}"),
-        None => lost.to_owned(),
-    }
 }

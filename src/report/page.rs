@@ -149,12 +149,7 @@ impl<'a> HtmlPage<'a> {
     /// Also shows the moves of a plan, and how to make them.
     pub(crate) fn with_plan(self, plan: &PlanText<'_>, call: &PlanCall) -> Self {
         let headline = plan.verdict(self.health.unwrap_or(&MapHealth::default()));
-        Self {
-            headline,
-            advice: Advice::of_plan(plan.plan),
-            apply: plan.how_to_apply(call),
-            ..self
-        }
+        Self { headline, advice: Advice::of_plan(plan), apply: plan.how_to_apply(call), ..self }
     }
 
     pub fn render(&self) -> Result<String, PageError> {

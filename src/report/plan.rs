@@ -3,18 +3,18 @@
 
 use std::collections::BTreeSet;
 
-use super::caveats::caveats;
+use super::card::{self, Card, Depth, PLACES_SHOWN_MAX, is_outlined};
+use super::caveats::caveat_lines;
 use super::grid::{grid, worst_first};
-use super::headline::headline_now;
+use super::headline::{headline_now, names};
 use super::invocation::Invocation;
-use super::outline::Outline;
 use super::screen::{Screen, Tone};
-use super::steps::{StepsText, sentence};
-use crate::analysis::plan::{Move, Plan, Remaining};
+use crate::analysis::plan::{Move, Plan};
+use crate::analysis::words::database;
 use crate::model::{Str, any_of, counted};
 use crate::placement::MapHealth;
 use crate::placement::map::{Database, Map};
-use crate::steps::Step;
+use crate::steps::Label;
 
 /// So many failures of one database are named.
 const DOMAINS_SHOWN_MAX: usize = 4;
@@ -23,7 +23,6 @@ const DATABASES_SHOWN_MAX: usize = 12;
 /// How many moves, and how many databases that they do not repair, are shown without `--verbose`.
 const MOVES_SHOWN_MAX: usize = 20;
 const REMAINING_SHOWN_MAX: usize = 5;
-const INDENT: &str = "   ";
 
 /// A plan, and the databases before and after it.
 #[derive(Clone, Copy)]
@@ -54,57 +53,33 @@ impl PlanText<'_> {
 
     /// The text, with what is down or not known today and afterwards.
     pub(crate) fn text_with(&self, health: &[MapHealth; 2]) -> String {
-        let mut text = self.headline(&health[0]);
-        text += &caveats(self.today, &health[0], self.screen);
-        text += &self.maps(health);
-        let by_database = self.plan.moves.chunk_by(|moved, next| moved.database == next.database);
-        if by_database.clone().count() > 1 {
-            text += "\nRepair the databases in this order. If a command fails, plan again.\n";
+        let mut text = self.opening(health);
+        let cards = self.cards(usize::MAX, usize::MAX, Depth::Commands);
+        if self.plan.moves.iter().any(|moved| moved.database != self.plan.moves[0].database) {
+            text += "\nFix the databases in this order. If a command fails, plan again.\n";
         }
-        text.extend(by_database.map(|moves| self.moves(moves)));
-        if !self.plan.remaining.is_empty() {
-            text += "\nThe plan does not repair these:\n";
-            self.plan.remaining.iter().for_each(|one| {
-                text += &self.remaining(one);
-                text += &self.steps(INDENT).remedy(&one.steps);
-            });
-        }
-        text
+        text + &card::text(cards.iter().map(|(_, card)| card), self.screen)
     }
 
     /// The text with a line for each move.
     pub(crate) fn outline(&self, health: &[MapHealth; 2], call: &PlanCall) -> String {
-        let screen = self.screen;
         let Plan { moves, remaining, .. } = self.plan;
         // Nobody agrees to moves that are not shown.
         let shown = |most| if call.is_verbose || call.applies { usize::MAX } else { most };
         let more = |all: usize, most, word| match all.saturating_sub(shown(most)) {
             0 => String::new(),
-            more => format!("{}: {}\n", counted(more, word), self.again(call, "--verbose")),
+            more => format!("\n{}: {}\n", counted(more, word), self.again(call, "--verbose")),
         };
+        let cards = self.cards(shown(MOVES_SHOWN_MAX), shown(REMAINING_SHOWN_MAX), Depth::Outline);
+        let mut text =
+            self.opening(health) + &card::text(cards.iter().map(|it| &it.1), self.screen);
+        text += &more(moves.len(), MOVES_SHOWN_MAX, "more move");
+        text += &more(remaining.len(), REMAINING_SHOWN_MAX, "more database");
 
-        let mut text = self.headline(&health[0]);
-        text += &caveats(self.today, &health[0], screen);
-        text += &self.maps(health);
-        if !moves.is_empty() {
-            let outline = Outline::of_all(&steps_of(moves));
-            text += &format!("\nMoves:\n{}", outline.list(shown(MOVES_SHOWN_MAX), "", screen));
-            text += &more(outline.lines.len(), MOVES_SHOWN_MAX, "more move");
-            text += &outline.notes_text("", screen);
-        }
-        if !remaining.is_empty() {
-            text += "\nThe plan does not repair these:\n";
-            for one in remaining.iter().take(shown(REMAINING_SHOWN_MAX)) {
-                text += &self.remaining(one);
-                text += &self.steps(INDENT).outline(&one.steps);
-            }
-            text += &more(remaining.len(), REMAINING_SHOWN_MAX, "more database");
-        }
-
-        let has_hidden_steps = remaining.iter().any(|one| Outline::of(&one.steps).is_some());
+        let has_hidden_steps = remaining.iter().any(|one| is_outlined(&one.steps));
         if !call.applies && (!moves.is_empty() || has_hidden_steps) {
             let commands = self.again(call, "--commands");
-            text += &format!("\nTo get each step with its commands:\n  {commands}\n");
+            text += &format!("\nNothing was changed. To see the commands:\n  {commands}\n");
             text += &match self.how_to_apply(call) {
                 Some((sentence, Some(command))) => format!("{sentence}\n  {command}\n"),
                 Some((sentence, None)) => format!("{sentence}\n"),
@@ -112,6 +87,44 @@ impl PlanText<'_> {
             };
         }
         text
+    }
+
+    /// For each database, its name and a card: first those with moves, and then those that the plan
+    /// does not fix.
+    pub(super) fn cards(&self, moves: usize, others: usize, depth: Depth) -> Vec<(&String, Card)> {
+        let names = names(self.today);
+        let moves = &self.plan.moves[..moves.min(self.plan.moves.len())];
+        let moves = moves.chunk_by(|moved, next| moved.database == next.database).map(|moves| {
+            let group = &moves[0].database;
+            let name = names.short(group);
+            let at_risk = self.plan.before.databases.iter().find(|one| one.name == *group);
+            let title = match at_risk {
+                _ if moves[0].is_rebuild() => format!("{name} has lost a member"),
+                Some(one) => format!("{name} {}", self.stops(group, &one.domains)),
+                None if moves[0].partner.is_some() => format!("{name} changes its roles"),
+                None => format!("{name} makes room for another database"),
+            };
+            let steps = Vec::from_iter(moves.iter().flat_map(|moved| moved.steps.clone()));
+            let card = Card::new(at_risk.map_or("Plan", |_| "At risk"), Tone::Warning, title);
+            (group, card.fix(Label::Fix, &steps, depth, self.invocation))
+        });
+        let remaining = self.plan.remaining.iter().take(others).map(|one| {
+            let name = names.short(&one.database);
+            let card = |title| Card::new("Not fixed", Tone::Danger, title);
+            let blocked = |title| card(title).say(Label::Cause, &one.because);
+            let card = match &one.finding {
+                Some(finding) => card(finding.title.clone())
+                    .say(Label::Cause, &finding.cause)
+                    .say(Label::Impact, &finding.impact)
+                    .places(&finding.places, "", PLACES_SHOWN_MAX),
+                None if one.domains.is_empty() => blocked(format!("{name} cannot be moved now")),
+                None => blocked(format!("{name} {}", self.stops(&one.database, &one.domains))),
+            };
+
+            let depth = if is_outlined(&one.steps) { depth } else { Depth::Commands };
+            (&one.database, card.fix(Label::Fix, &one.steps, depth, self.invocation))
+        });
+        moves.chain(remaining).collect()
     }
 
     /// A sentence, and the command if there is a cluster to run it in. None if all moves need a
@@ -131,24 +144,23 @@ impl PlanText<'_> {
         self.invocation.command(call.arguments.iter().map(String::as_str).chain([flag]))
     }
 
-    fn headline(&self, health: &MapHealth) -> String {
-        let text = self.screen.wrap("", &self.verdict(health));
-        self.screen.paint(Tone::Headline, text.trim_end()) + "\n"
+    fn opening(&self, health: &[MapHealth; 2]) -> String {
+        self.screen.headline(&self.verdict(&health[0]))
+            + &self.screen.paragraphs(&caveat_lines(self.today, &health[0]))
+            + &self.maps(health)
     }
 
     /// What one failure would stop today, and after the moves.
     pub(super) fn verdict(&self, health: &MapHealth) -> String {
         let today = headline_now(self.today, health);
         let moves = self.plan.moves.len();
-        let rebuilds = self.plan.moves.iter().filter(|one| one.is_rebuild()).count();
-        let today = match rebuilds {
-            0 => today,
-            _ => {
-                format!("{today} The plan rebuilds {} of lost hosts.", counted(rebuilds, "member"))
-            }
-        };
+        let rebuilt = self.plan.moves.iter().filter(|one| one.is_rebuild());
+        let rebuilt = Vec::from_iter(rebuilt.map(|one| database(&one.database)));
+        let members = counted(rebuilt.len(), "member");
+        let more = format!(" The plan rebuilds {members} of lost hosts.");
+        let today = if rebuilt.is_empty() { today } else { today + &more };
         let change = match (self.plan.before.stops, self.plan.after.stops) {
-            (0, _) if rebuilds > 0 => return today,
+            (0, _) if !rebuilt.is_empty() => return today,
             (0, _) if moves == 1 => "This switchover spreads the primaries.".to_owned(),
             (0, _) if moves > 1 => format!("These {moves} switchovers spread the primaries."),
             (0, _)
@@ -162,10 +174,11 @@ impl PlanText<'_> {
             (_, left) => {
                 let moves = if moves == 1 { "this move" } else { &format!("these {moves} moves") };
                 let mut fragile = self.today.databases.iter().filter(|one| !one.is_tolerant);
-                let is_fragile = fragile.any(|one| !self.is_rebuilt(one));
+                // Until a member is rebuilt, the answers of its database show fewer replicas.
+                let is_fragile = fragile.any(|one| !rebuilt.contains(&database(&one.name)));
                 match left {
                     0 if is_fragile => {
-                        format!("After {moves}, only those would that can lose no member.")
+                        format!("After {moves}, only databases without redundancy would stop.")
                     }
                     0 => format!("After {moves}, none would."),
                     1 => format!("After {moves}, one failure can still stop a database."),
@@ -174,13 +187,6 @@ impl PlanText<'_> {
             }
         };
         format!("{today} {change}")
-    }
-
-    /// Whether a member of the database is rebuilt. Until then, its answers show fewer replicas.
-    fn is_rebuilt(&self, part: &Database) -> bool {
-        let database = |name: &'_ str| name.rsplit_once('/').map(|(it, _)| it.to_owned());
-        let mut rebuilds = self.plan.moves.iter().filter(|one| one.is_rebuild());
-        rebuilds.any(|one| database(&one.database) == database(&part.name))
     }
 
     /// The databases that the plan is about, today and afterwards.
@@ -206,7 +212,7 @@ impl PlanText<'_> {
             let databases: Vec<&Database> = rows.iter().filter_map(find).collect();
             format!("\n{title}:\n{}", grid(map, health, &databases, self.screen))
         };
-        map("Today", self.today, today) + &map("Afterwards", self.afterwards, afterwards)
+        map("Now", self.today, today) + &map("After the plan", self.afterwards, afterwards)
     }
 
     /// A plan also works against stops that are only possible. The map has the certain ones.
@@ -214,47 +220,6 @@ impl PlanText<'_> {
         let database = self.today.databases.iter().find(|database| database.name == name);
         let is_open = database.is_some_and(|database| database.stops_without.is_empty());
         let verb = if is_open { "might" } else { "would" };
-        format!("{verb} stop if {} failed.", any_of(domains, DOMAINS_SHOWN_MAX))
+        format!("{verb} stop if {} failed", any_of(domains, DOMAINS_SHOWN_MAX))
     }
-
-    /// The heading of the steps for a database.
-    fn reason(&self, name: &str) -> String {
-        let at_risk = self.plan.before.databases.iter().find(|one| one.name == name);
-        let reason = at_risk.map(|one| format!(" {}", self.stops(name, &one.domains)));
-        self.screen.wrap("", &format!("{name}{}", reason.unwrap_or_default()))
-    }
-
-    /// The moves of one database, as one sequence.
-    fn moves(&self, moves: &[Move]) -> String {
-        let mut text = format!("\n{}", self.reason(&moves[0].database));
-        for Move { pod, from, to, pinned, .. } in moves.iter().filter(|it| it.partner.is_none()) {
-            let volume = if *pinned { " Its volume cannot be used there." } else { "" };
-            let line = match from.is_empty() {
-                true if !pinned => format!("Finish the rebuild of {pod}."),
-                true => format!("Rebuild {pod} on {to}. Its host is lost."),
-                false => format!("Move {pod} from {from} to {to}.{volume}"),
-            };
-            text += &self.screen.wrap("", &line);
-        }
-
-        text + &self.steps("").numbered(&steps_of(moves))
-    }
-
-    fn remaining(&self, one: &Remaining) -> String {
-        let screen = self.screen;
-        let mut text = format!("\n{}", screen.wrap("", &one.database));
-        if !one.domains.is_empty() {
-            let stops = format!("It {}", self.stops(&one.database, &one.domains));
-            text += &screen.wrap(INDENT, &stops);
-        }
-        text + &screen.wrap(INDENT, &sentence(&one.because))
-    }
-
-    fn steps(&self, indent: &'static str) -> StepsText<'_> {
-        StepsText { invocation: self.invocation, screen: self.screen, indent }
-    }
-}
-
-pub(super) fn steps_of(moves: &[Move]) -> Vec<Step> {
-    moves.iter().flat_map(|moved| moved.steps.clone()).collect()
 }

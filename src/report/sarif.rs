@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::card::{Card, Depth};
+use super::invocation::Invocation;
 use crate::analysis::audit::{AuditReport, Finding, FindingKind, Severity};
 use crate::model::Place;
-use crate::steps::url_segment;
+use crate::steps::{Label, url_segment};
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 const VERSION: &str = "2.1.0";
@@ -20,7 +22,7 @@ const RULES: [(FindingKind, &str); 14] = [
     (FindingKind::Infeasible, "There are too few failure domains for a database"),
     (FindingKind::QuorumInDeclaredDomain, "One declared domain would stop a database"),
     (FindingKind::MembersMissing, "Members of a database are missing"),
-    (FindingKind::Untolerant, "A database can lose no member"),
+    (FindingKind::Untolerant, "A database has no redundancy"),
     (FindingKind::BudgetTooLoose, "A budget lets a drain stop a database"),
     (FindingKind::DrainBlocked, "A node cannot be drained"),
     (FindingKind::NoBudget, "Databases have no PodDisruptionBudget"),
@@ -78,10 +80,8 @@ fn result(finding: &Finding, fingerprint: &str, source: &str) -> Value {
         Severity::Medium => "warning",
         Severity::Low | Severity::Info => "note",
     };
-    let remedy = match &*finding.remedy.text {
-        "" => String::new(),
-        text => format!(" To repair it: {text}."),
-    };
+    let steps = &finding.remedy.steps;
+    let card = Card::of(finding, 0).fix(Label::Fix, steps, Depth::Moves, &Invocation::plain());
     let name = finding.group.as_deref().unwrap_or("cluster");
     let mut first = match finding.places.first() {
         Some(place) => location(place),
@@ -91,7 +91,7 @@ fn result(finding: &Finding, fingerprint: &str, source: &str) -> Value {
     let mut result = json!({
         "ruleId": finding.kind,
         "level": level,
-        "message": {"text": format!("{name}: {}.{remedy}", finding.text)},
+        "message": {"text": card.paragraph()},
         "locations": [first],
         "partialFingerprints": {"primaryLocationLineHash": fingerprint},
     });

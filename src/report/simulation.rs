@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::caveats::{caveats, down_domains};
+use super::caveats::{caveat_lines, down_domains};
 use super::figures::{Cells, Column, Series};
 use super::grid::{grid, worst_first};
 use super::page::{HtmlPage, PageError, Placement};
@@ -86,7 +86,9 @@ impl<'a> SimulationView<'a> {
     /// What all nodes share, and what is not known.
     pub fn caveats(&self, screen: &Screen) -> String {
         let first = self.maps().next();
-        first.map(|(row, map)| caveats(map, &row.summary.health, screen)).unwrap_or_default()
+        screen.paragraphs(
+            &first.map_or(Vec::new(), |(row, map)| caveat_lines(map, &row.summary.health)),
+        )
     }
 
     /// The map of each strategy. All have the same rows, the worst first.

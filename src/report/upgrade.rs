@@ -2,14 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use super::drain::{doubts_text, steps_text, unknown_budgets_text, unknown_stops, unless};
-use super::headline::opening;
+use super::card::{self, Card};
+use super::drain::{
+    doubts, steps_text, unknown_budgets_text, unknown_returns, unknown_stops, unless,
+};
+use super::headline::{opening, which};
 use super::invocation::Invocation;
-use super::places::list;
 use super::screen::{Screen, Tone};
-use super::steps::sentence;
+
 use crate::analysis::audit::upgrade::{Ending, Kind, Obstacle, UpgradeReport};
 use crate::model::{Str, all_of, counted};
+use crate::steps::Label;
 
 /// So many obstacles, and names in a list, fit on one screen.
 const SHOWN_MAX: usize = 3;
@@ -30,50 +33,46 @@ pub(crate) fn upgrade_text(
         Some(replacement) if replacement.is_worse_than(report) => (replacement, Some(report)),
         replacement => (report, replacement),
     };
-    let opening = opening(&report.now.down, report.now.unread_charts);
-    let other = if opening.is_empty() { "" } else { "other " };
-    let verdict = |it: &UpgradeReport| match report.replacing_platform {
-        Some(platform) if it.replace != report.replace => {
-            format!("{platform} replaces its nodes in an upgrade. {}", verdict(it, other))
-        }
-        _ => verdict(it, other),
-    };
-    let headline = screen.wrap("", &(opening + &verdict(first)));
-    let mut text = screen.paint(Tone::Headline, headline.trim_end()) + "\n";
+    let names = &report.now.names;
+    let opening = opening(&report.now.down, report.now.unread_charts, names);
+    let other = which(report.now.down.len(), report.now.unread_charts > 0);
+    let effects = |it: &UpgradeReport| effects(it, other);
+    let mut text = screen.headline(&format!("{opening}{} {}", outcome(first), effects(first)));
     if first.outcome != Ending::Finishes && !first.cordoned.is_empty() {
         let nodes = all_of(&first.cordoned, most);
         text += &paragraph(&format!("First uncordon {nodes}, and ask again when all pods run."));
     }
     text += &obstacles_text(first, &[], most, invocation, screen);
+    let unknown = unknown(first);
+    let cards = doubts(&unknown, names, invocation).chain(unknown_returns(&first.unknown_returns));
+    text += &card::text(&Vec::from_iter(cards), screen);
     let lists = [
-        ("Down while their pods restart", &first.interrupted),
-        ("Their members restart empty, because they use an emptyDir", &first.wiped),
-        ("Deleted for good, because they have no controller", &first.deleted_pods),
-        ("In some orders, Pending afterwards", &first.pending_pods),
+        (&first.interrupted, "would be down during a restart"),
+        (&first.wiped, "would restart with empty members, because the data is in an emptyDir"),
+        (&first.deleted_pods, "would be deleted for good, for lack of a controller"),
+        (&first.pending_pods, "may stay Pending, depending on the order of the drains"),
     ];
-    for (title, names) in lists.into_iter().filter(|(_, names)| !names.is_empty()) {
-        text += &paragraph(&format!("{title}: {}.", all_of(names, most)));
+    for (all, what) in lists.into_iter().filter(|(all, _)| !all.is_empty()) {
+        let all = all_of(all.iter().map(|name| names.short(name)), most);
+        text += &paragraph(&format!("{all} {what}."));
     }
-    text += &doubts_text(&unknown(first), screen);
-    text += &doubts_text(&first.unknown_returns, screen);
     text += &unknown_budgets_text(&first.unknown_budgets, screen);
     if is_verbose {
-        text += &paragraph("One order. Pending pods get another try after each node.");
-        text += &steps_text(&first.steps, &BTreeMap::new(), screen);
+        text += &paragraph("This is one of the orders that were tried:");
+        text += &steps_text(&first.steps, screen);
     }
-    if let Some(second) = second {
-        text += &paragraph(&verdict(second));
+    if let Some((second, platform)) = second.zip(report.replacing_platform) {
+        let same = format!("The result is the same if {platform} replaces the nodes.");
+        let also = Some(effects(second)).filter(|it| *it != effects(first)).unwrap_or_default();
+        let other = format!("{} {also}", outcome(second));
+        let is_same = second.replace && also.is_empty();
+        text += &paragraph(if is_same && second.outcome == first.outcome { &same } else { &other });
         text += &obstacles_text(second, &first.obstacles, most, invocation, screen);
     }
-    if first.replace != report.replace {
-        text +=
-            &paragraph("--fail-on stop and blocked judge the reboots, unless you add --replace.");
-    }
-    text.extend(hint.map(paragraph));
-    text + &paragraph(
-        "Quorate cannot foresee whether databases and storage recover from their restarts, \
-         or whether your tool forces a blocked drain.",
-    )
+    let gates = "The exit code judges only the reboot, unless you add --replace.";
+    let notes = (first.replace != report.replace).then_some(gates).into_iter().chain(hint);
+    let last = "This assumes that restarted pods recover, and that no blocked drain is forced.";
+    text + "\n" + &notes.chain([last]).map(|note| screen.wrap("", note)).collect::<String>()
 }
 
 /// The first `most` obstacles, without those that were `shown` for the other kind of upgrade.
@@ -84,7 +83,6 @@ fn obstacles_text(
     invocation: &Invocation,
     screen: &Screen,
 ) -> String {
-    let paragraph = |text: &str| format!("\n{}", screen.wrap("", text));
     // A member that has lost its data also blocks a later drain, but has one remedy.
     let is_effect = |it: &Obstacle| {
         let mut losses = report.obstacles.iter().filter(|other| other.kind == Kind::LosesData);
@@ -98,19 +96,11 @@ fn obstacles_text(
     };
     let mut obstacles: Vec<_> = report.obstacles.iter().filter(is_new).collect();
     obstacles.sort_by_key(|it| (acceptance(it).is_some(), it.kind));
-    let mut text = String::new();
-    for obstacle in obstacles.iter().take(most) {
-        text += &paragraph(&describe(obstacle, most));
-        text += &list("In", &obstacle.places, most);
-        let accepted = acceptance(obstacle).map(|reason| format!("Accepted: {reason}"));
-        let command = obstacle.command.as_ref().filter(|_| accepted.is_none());
-        text += &screen.wrap("  ", &accepted.unwrap_or_else(|| sentence(&obstacle.remedy)));
-        text.extend(command.map(|command| format!("  {}\n", invocation.line(command))));
-    }
-    if obstacles.len() > most {
-        text += &paragraph(&format!("--verbose shows {} more.", obstacles.len() - most));
-    }
-    text
+    let cards = obstacles.iter().map(|it| describe(it, report, most, invocation));
+    let cards = card::merged(cards);
+    let more = cards.len().saturating_sub(most);
+    let more = (more > 0).then(|| format!("\n--verbose shows {more} more.\n"));
+    card::text(cards.iter().take(most), screen) + &more.unwrap_or_default()
 }
 
 /// Whoever has accepted a placement has not accepted the loss of its data.
@@ -129,8 +119,7 @@ fn unknown(report: &UpgradeReport) -> BTreeMap<String, String> {
     all
 }
 
-/// `other` is that word if the headline has named databases before.
-fn verdict(report: &UpgradeReport, other: &str) -> String {
+fn outcome(report: &UpgradeReport) -> String {
     let how = if report.replace { "Replacing" } else { "Rebooting" };
     let outcome = match report.outcome {
         Ending::Finishes => {
@@ -140,21 +129,26 @@ fn verdict(report: &UpgradeReport, other: &str) -> String {
         Ending::Hangs => "would hang",
     };
     let nodes = counted(report.nodes, "node") + if report.nodes > 1 { " in turn" } else { "" };
-    let mut sentences = vec![format!("{how} {nodes} {outcome}.")];
+    let platform = report.replacing_platform.filter(|_| report.replace);
+    let platform = platform.map(|name| format!(", as {name} does,")).unwrap_or_default();
+    format!("{how} {nodes}{platform} {outcome}.")
+}
 
+/// `other` is that word if the headline has named databases before.
+fn effects(report: &UpgradeReport, other: &str) -> String {
     let is_harm = |it: &&Obstacle| {
         let is_down = it.kind != Kind::LosesData && report.now.down.contains(&it.object);
         !it.kind.is_of_drain() && !it.is_unjudged && !is_down
     };
     let harm = match report.obstacles.iter().filter(is_harm).map(|it| it.kind).min() {
         Some(Kind::LosesData) => Some("Data would be lost."),
-        Some(_) => Some("A database may stop."),
+        Some(_) => Some("At least one database could stop."),
         None if report.interrupted.is_empty() => None,
         None => Some("Some databases would be down for a restart."),
     };
-    sentences.extend(harm.map(str::to_owned));
-    sentences.extend(unknown_stops(&unknown(report)).map(|text| text + "."));
-    if sentences.len() == 1 {
+    let mut sentences = Vec::from_iter(harm.map(str::to_owned));
+    sentences.extend(unknown_stops(&unknown(report), &report.now.names));
+    if sentences.is_empty() {
         sentences.push(format!("No {other}database would stop."));
     }
     if !report.obstacles.is_empty() && report.obstacles.iter().all(|it| acceptance(it).is_some()) {
@@ -167,20 +161,36 @@ fn verdict(report: &UpgradeReport, other: &str) -> String {
     sentences.join(" ")
 }
 
-fn describe(Obstacle { kind, object, because, order, .. }: &Obstacle, most: usize) -> String {
-    let what = match kind {
-        Kind::LosesData => "Data is lost in",
-        Kind::Stops => "A drain stops",
-        Kind::Blocks => "A drain hangs on",
-        Kind::MayStop => "A drain may stop",
-        Kind::MayBlock => "A drain may hang on",
-    };
-    let when = match order.split_last() {
-        None => String::new(),
-        Some((node, [])) => format!(" at {node}"),
-        Some((node, before)) => {
-            format!(" at {node}, after {}", all_of(before, most.max(ORDER_SHOWN_MAX)))
+fn describe(obstacle: &Obstacle, report: &UpgradeReport, most: usize, call: &Invocation) -> Card {
+    let Obstacle { kind, because, order, steps, .. } = obstacle;
+    let name = report.now.names.short(&obstacle.object);
+    let blocks = |it: &Obstacle| it.kind == Kind::Blocks && it.database == obstacle.database;
+    let hangs = *kind == Kind::LosesData && report.obstacles.iter().any(blocks);
+    let (node, before) = order.split_last().unzip();
+    let drain = node.map_or("a drain".to_owned(), |node| format!("the drain of node {node}"));
+    let (level, title) = match (kind, node) {
+        (Kind::LosesData, _) => ("Data loss", format!("{name} would lose data")),
+        (Kind::Stops, _) => ("Outage", format!("{drain} can stop {name}")),
+        (Kind::Blocks, _) => {
+            ("Blocked", format!("node {} cannot be drained", node.map_or(name, Str::as_str)))
         }
+        (Kind::MayStop, _) => ("At risk", format!("{drain} may stop {name}")),
+        (Kind::MayBlock, _) => ("At risk", format!("{drain} may hang")),
     };
-    format!("{what} {object}{when}: {because}.")
+    let before = before.filter(|it| !it.is_empty() && !obstacle.is_in_any_order);
+    let before = before.map(|it| all_of(it, most.max(ORDER_SHOWN_MAX)));
+    let before = before.map(|nodes| format!("this happens after the drain of {nodes}"));
+    let tone = if *kind <= Kind::Blocks { Tone::Danger } else { Tone::Warning };
+    let card = Card::new(level, tone, title)
+        .say(Label::Cause, because)
+        .say(Label::Cause, &before.unwrap_or_default())
+        .say(Label::Impact, if hangs { "the pod stays down, and later drains hang" } else { "" })
+        .places(&obstacle.places, "", most);
+    if let Some(reason) = acceptance(obstacle) {
+        return card.say(Label::Impact, &format!("this is accepted: {reason}"));
+    }
+    let more = obstacle.command.as_ref().filter(|_| steps.iter().all(|it| it.commands.is_empty()));
+    let card = card.advise(steps, obstacle.database.as_deref(), call);
+    let card = card.command(Label::More, more.map(|command| call.line(command)));
+    if kind.is_of_drain() { card } else { card.about(name, node.map(Str::to_string)) }
 }

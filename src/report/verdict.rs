@@ -76,10 +76,10 @@ fn without_winner(first: &Series, all: &[Series]) -> String {
         "unknown" => format!("{count} of {databases} may be at risk: not everything is known."),
         _ if first.most(figure) == 0 => format!("No single failure would stop a database{with}."),
         _ if first.most(figure) == first.most("databases") => {
-            format!("{count} of {databases} can lose no member, in any placement.")
+            format!("{count} of {databases} would have no redundancy, in any placement.")
         }
         _ => format!(
-            "{count} of {databases} can lose no member. No single failure would stop the \
+            "{count} of {databases} would have no redundancy. No single failure would stop the \
              others{with}."
         ),
     };
@@ -132,7 +132,7 @@ fn caveat(series: &Series, told: &str) -> Option<String> {
         ("neverStarted", "would never start"),
         (EXPOSED, "would be at risk"),
         ("unknown", "may be at risk"),
-        ("fragile", "can lose no member"),
+        ("fragile", "would have no redundancy"),
     ];
     let mut others = states.into_iter().filter(|(figure, _)| *figure != told);
     let (figure, what) = others.find(|(figure, _)| series.most(figure) > 0)?;

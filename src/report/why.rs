@@ -4,21 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashMap;
 
-use super::caveats::gaps_text;
+use super::card::{self, Card, Depth};
+use super::caveats::gap_lines;
 use super::decision::{have, tables, zones};
 use super::grid::grid;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
-use super::steps::StepsText;
 use crate::analysis::explain::{
     Explanation, MissingPods, SpreadCount, StoppedDatabase, SuggestedChange,
 };
+use crate::analysis::words::database;
 use crate::api::DEFAULT_SCHEDULER;
 use crate::framework::describe;
 use crate::model::{PodKey, all_of, any_of};
 use crate::placement::MapHealth;
 use crate::placement::map::{Database, Map};
-use crate::steps::{Action, Step, printable, summary};
+use crate::steps::{Action, Label, Step, sentence};
 
 /// The number of pods that a line names.
 const NAMES_SHOWN_MAX: usize = 3;
@@ -39,13 +40,11 @@ pub struct Detail<'a> {
 /// The lines with which `why` starts if databases have stopped.
 pub(crate) fn stopped_text(stopped: &[StoppedDatabase], screen: &Screen) -> String {
     let shown = if stopped.len() > STOPPED_SHOWN_MAX + 1 { STOPPED_SHOWN_MAX } else { usize::MAX };
-    let lines = stopped.iter().take(shown);
-    let lines = lines.map(|it| {
-        let state = if it.has_run { "has stopped" } else { "does not run" };
-        format!("{} {state}: {}.", it.database, it.because)
-    });
+    let state = |it: &StoppedDatabase| if it.has_run { "is down" } else { "has not started" };
+    let line = |it: &StoppedDatabase| format!("{} {}: {}.", it.database, state(it), it.because);
+    let lines = stopped.iter().take(shown).map(line);
     let others = all_of(stopped.iter().skip(shown).map(|it| &it.database), STOPPED_SHOWN_MAX);
-    let others = (!others.is_empty()).then(|| format!("{others} have stopped too."));
+    let others = (!others.is_empty()).then(|| format!("{others} are down too."));
     let paint = |line: String| screen.paint(Tone::Danger, screen.wrap("", &line).trim_end()) + "\n";
     lines.chain(others).map(paint).collect()
 }
@@ -55,14 +54,15 @@ pub(crate) fn missing_pods_text(
     invocation: &Invocation,
     screen: &Screen,
 ) -> String {
-    let paragraphs = all.iter().map(|MissingPods { database, because, steps }| {
-        screen.wrap("", &format!("{database} lacks members: {because}."))
-            + &StepsText { invocation, screen, indent: "  " }.remedy(steps)
+    let cards = all.iter().map(|MissingPods { database: name, because, steps }| {
+        Card::new("Missing", Tone::Danger, format!("{} lacks pods", database(name)))
+            .say(Label::Cause, because)
+            .fix(Label::Fix, steps, Depth::Commands, invocation)
     });
-    paragraphs.collect()
+    card::text(&card::merged(cards), screen)
 }
 
-/// All pods that wait or are down. Pods with the same cause are in one paragraph. Those of stopped
+/// All pods that wait or are down. Pods with the same cause or fix share a card. Those of stopped
 /// databases come first. Otherwise, those that wait for another pod come last, after new
 /// members of a database whose old ones are down.
 pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Screen) -> String {
@@ -76,33 +76,57 @@ pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Scre
         by_cause.entry(key).or_default().push(report);
     }
 
-    let mut text = warnings(pods, screen) + &headline(pods, screen);
+    let mut groups: Vec<Vec<&Explanation>> = Vec::new();
+    for same in by_cause.into_values() {
+        match groups.last_mut().filter(|last| has_same_fix(last[0], same[0])) {
+            Some(last) => last.extend(same),
+            None => groups.push(same),
+        }
+    }
+
+    // The card of a single pod says the same as the headline.
+    let headline = if pods.len() == 1 { String::new() } else { headline(pods, screen) };
+    let mut text = warnings(pods, screen) + &headline;
     let mut by_command: FxHashMap<&str, &Explanation> = FxHashMap::default();
     let mut by_node: FxHashMap<(&str, &str), &Explanation> = FxHashMap::default();
-    for ((.., namespace, cause), same) in by_cause {
+    for same in groups {
         if let Some(line) = followers(&same, pods) {
             text += &format!("\n{}", screen.wrap("", &line));
             continue;
         }
-        let command = same[0].unblock.first().and_then(|change| change.command.as_deref());
-        let command = command.filter(|_| same[0].unblock[0].steps.iter().any(changes_cluster));
+        let first = same[0];
+        let command = first.unblock.first().and_then(|change| change.command.as_deref());
+        let command = command.filter(|_| first.unblock[0].steps.iter().any(changes_cluster));
         let earlier = command.and_then(|command| by_command.get(command).copied());
         // The long advice for a node that is down is not repeated for the databases that serve.
-        let on_same_node = same[0].is_stuck().then(|| by_node.insert((namespace, cause), same[0]));
-        let earlier = earlier.or(on_same_node.flatten());
-        text += &format!("\n{}", sentence(&same, earlier, invocation, screen));
-        command.map(|command| by_command.entry(command).or_insert(same[0]));
+        let node = first.node.as_ref().filter(|_| first.is_stuck());
+        let on_same_node = node.and_then(|node| by_node.insert((&first.namespace, node), first));
+        let card = card(&same, earlier.or(on_same_node), invocation);
+        command.map(|command| by_command.entry(command).or_insert(first));
         let needs_other = |report: &&&Explanation| {
             let own = report.unblock.first().and_then(|change| change.command.as_deref());
             command.is_some() && own != command
         };
-        if let Some(next) = same.iter().find(|it| same.len() == 1 || needs_other(it)) {
-            let pod = format!("{}/{}", next.namespace, next.pod);
-            let more = invocation.command(["why", &pod]);
-            text += &format!("  {}\n", screen.paint(Tone::Faint, &format!("More: {more}")));
-        }
+        let next = same.iter().find(|it| same.len() == 1 || needs_other(it));
+        let more = next.map(|next| invocation.command(["why", &name(next)]));
+        text += &card::text([&card.command(Label::More, more)], screen);
     }
-    text
+    text.trim_start().to_owned()
+}
+
+/// Whether two pods with different causes get the same advice, and no command.
+fn has_same_fix(one: &Explanation, other: &Explanation) -> bool {
+    let state = |it: &Explanation| (it.down.is_some(), it.is_stuck(), it.awaits.is_some());
+    let changes = one.unblock.first().zip(other.unblock.first());
+    state(one) == state(other)
+        && one.awaits.is_none()
+        && changes.is_some_and(|(one, other)| {
+            one.command.is_none() && !one.steps.is_empty() && one.steps == other.steps
+        })
+}
+
+fn name(report: &Explanation) -> String {
+    format!("{}/{}", report.namespace, report.pod)
 }
 
 /// One line for pods that only wait for one of `all`. None if that one has a node that works: it
@@ -147,13 +171,13 @@ fn changes_cluster(step: &Step) -> bool {
 
 fn headline(pods: &[Explanation], screen: &Screen) -> String {
     if pods.is_empty() {
-        return "No database pod waits for a node.\n".to_owned();
+        return "No database pod is Pending or down.\n".to_owned();
     }
 
     let waiting = pods.iter().filter(|pod| pod.down.is_none()).count();
     let stuck = pods.iter().filter(|pod| pod.is_stuck()).count();
     let counts = [
-        (waiting, "waits for a node", "wait for a node"),
+        (waiting, "is Pending", "are Pending"),
         (stuck, "is stuck on a node that is down", "are stuck on nodes that are down"),
         (pods.len() - waiting - stuck, "is down", "are down"),
     ];
@@ -167,48 +191,37 @@ fn headline(pods: &[Explanation], screen: &Screen) -> String {
 
 /// Why these pods wait, and what helps. `earlier` is a pod for which the same command was shown:
 /// the room that it makes can be too little for both.
-fn sentence(
-    pods: &[&Explanation],
-    earlier: Option<&Explanation>,
-    invocation: &Invocation,
-    screen: &Screen,
-) -> String {
-    let Some(first) = pods.first() else { return String::new() };
-    let named = all_of(pods.iter().map(|report| &report.pod), NAMES_SHOWN_MAX);
-    let names = format!("{}/{named}", first.namespace);
-    let (singular, plural) = match first.down {
-        None => ("waits", "wait"),
-        Some(_) if first.is_stuck() => ("is stuck", "are stuck"),
-        Some(_) => ("is down", "are down"),
+fn card(pods: &[&Explanation], earlier: Option<&Explanation>, invocation: &Invocation) -> Card {
+    let first = pods[0];
+    let names = all_of(pods.iter().map(|report| name(report)), NAMES_SHOWN_MAX);
+    let [pod, has, is] =
+        if pods.len() == 1 { ["pod", "has", "is"] } else { ["pods", "have", "are"] };
+    let (level, title) = match first.down {
+        None => ("Pending", format!("{pod} {names} {has} no node")),
+        _ if first.is_stuck() => ("Stuck", format!("{pod} {names} {is} on a node that is down")),
+        Some(_) => ("Down", format!("{pod} {names} {is} not working")),
     };
-    let waits = if pods.len() == 1 { singular } else { plural };
+    let mut card = Card::new(level, Tone::Danger, title);
+    let Some(change) = first.unblock.first() else {
+        let scheduler =
+            if first.scheduler.is_empty() { DEFAULT_SCHEDULER } else { &first.scheduler };
+        let key = PodKey::new(first.namespace.clone(), first.pod.clone());
+        return card
+            .say(Label::Cause, &format!("{}, but {scheduler} has not acted yet", fits(pods)))
+            .say(Label::Fix, "wait a minute. Then read its events, and the log of its scheduler")
+            .command(Label::More, invocation.line(&describe("pod", &key)));
+    };
 
-    match first.unblock.first() {
-        Some(change) => {
-            let text = screen.wrap("", &format!("{names} {waits}: {}.", change.cause));
-            text + &match earlier {
-                Some(Explanation { namespace, pod, .. }) => screen.wrap(
-                    "  ",
-                    &format!("First repair {namespace}/{pod}: the same command can help here."),
-                ),
-                None => {
-                    help("To repair it, ", change, StepsText { invocation, screen, indent: "  " })
-                }
-            }
-        }
-        None => {
-            let fits = fits(pods);
-            let text = format!(
-                "{names} {waits}, although {fits}. {} has not placed {} yet.",
-                if first.scheduler.is_empty() { DEFAULT_SCHEDULER } else { &first.scheduler },
-                if pods.len() == 1 { "it" } else { "them" }
-            );
-            let key = PodKey::new(first.namespace.clone(), first.pod.clone());
-            let describe = invocation.line(&describe("pod", &key));
-            let next = "If this takes longer than a minute, look at the events of the pod and at \
-                        the log of its scheduler:";
-            screen.wrap("", &text) + &screen.wrap("  ", next) + &format!("  {describe}\n")
-        }
+    let mut causes =
+        Vec::from_iter(pods.iter().flat_map(|it| Some((it, &it.unblock.first()?.cause))));
+    causes.dedup_by_key(|(_, cause)| *cause);
+    for (report, cause) in causes.iter().take(STOPPED_SHOWN_MAX) {
+        let pod = if causes.len() > 1 { format!("{}: ", report.pod) } else { String::new() };
+        card = card.say(Label::Cause, &(pod + &sentence(cause)));
+    }
+    match earlier.map(name) {
+        Some(pod) => card.say(Label::Fix, &format!("first fix pod {pod}, and then ask again")),
+        None => help(card, Label::Fix, change, invocation),
     }
 }
 
@@ -220,45 +233,27 @@ fn fits(pods: &[&Explanation]) -> String {
             format!("it fits on {nodes}")
         }
         [only] => format!("it fits on {} of {} nodes", only.feasible, only.nodes),
-        several => {
-            let least = several.iter().map(|one| one.feasible).min().unwrap_or(0);
-            let nodes = several.first().map_or(0, |one| one.nodes);
-            let is_same = several.iter().all(|one| one.feasible == least);
-            let about = if is_same { "" } else { "at least " };
-            format!("each of them fits on {about}{least} of {nodes} nodes")
-        }
+        _ => "each of them fits on a node".to_owned(),
     }
 }
 
-/// What to do, with its warning before its commands. `opening` starts the first sentence.
-fn help(opening: &str, change: &SuggestedChange, printer: StepsText<'_>) -> String {
-    let StepsText { screen, indent, .. } = printer;
-    let steps = &change.steps;
-    let end = if change.command.is_some() && change.warning.is_none() { ':' } else { '.' };
-
-    let mut text = if steps.len() > 1 && summary(steps).starts_with(&change.change) {
-        screen.wrap(indent, &format!("{opening}follow these steps:"))
-    } else if steps.is_empty() && change.blocked_by.is_some() {
-        screen.wrap(indent, &format!("It would help to {}.", change.change))
-    } else {
-        screen.wrap(indent, &format!("{opening}{}{end}", change.change))
-    };
-    if let Some(warning) = &change.warning {
-        text += &screen.wrap(indent, &format!("Warning: {warning}."));
+/// Adds what to do, with its warning before its commands.
+fn help(mut card: Card, mut label: Label, change: &SuggestedChange, call: &Invocation) -> Card {
+    let mut steps = change.steps.clone();
+    match (steps.is_empty(), &change.first_choice) {
+        (true, _) => steps.push(Step::manual(&change.change)),
+        (false, Some(first)) => card = card.say(std::mem::replace(&mut label, Label::Or), first),
+        (false, None) => {}
     }
-
-    let has_commands = steps.iter().any(|step| !step.commands.is_empty());
-    text + &match &change.command {
-        // A plugin from another crate gives its command as text.
-        Some(command) if !has_commands => format!("{indent}{}\n", printable(command)),
-        _ if steps.len() > 1 => printer.numbered(steps),
-        _ => printer.commands(steps),
-    }
+    steps[0] = steps[0].clone().adding(Label::Risk, &change.warning);
+    // A plugin from another crate gives its command as text.
+    let text = change.command.clone().filter(|_| steps.iter().all(|it| it.commands.is_empty()));
+    card.fix(label, &steps, Depth::Commands, call).command(Label::Run, text)
 }
 
 impl Detail<'_> {
     pub fn text(&self, screen: &Screen) -> String {
-        self.text_for(&MapHealth::default(), &Invocation::new("quorate", Vec::new()), screen)
+        self.text_for(&MapHealth::default(), &Invocation::plain(), screen)
     }
 
     /// The text, with commands for the cluster that the user has selected.
@@ -272,18 +267,20 @@ impl Detail<'_> {
         let mut text = stopped_text(&report.stopped, screen);
         text += &warnings(std::slice::from_ref(report), screen);
         if report.node.is_none() || report.down.is_some() {
-            text += &sentence(&[report], None, invocation, screen);
+            let others = report.unblock.iter().skip(1).filter(|_| report.node.is_none());
+            let card = card(&[report], None, invocation);
+            text +=
+                &others.fold(card, |card, it| help(card, Label::Or, it, invocation)).text(screen);
         }
         if let Some(node) = &report.node {
             let reason = report.unblock.first().filter(|_| report.feasible == 0);
-            let reason = reason.filter(|_| report.down.is_none() || report.is_stuck());
-            let reason = reason.map_or_else(String::new, |change| format!(": {}", change.cause));
-            let fits = format!(
-                "{}/{} is on {node}. It would fit on {} of {} nodes now{reason}.",
-                report.namespace, report.pod, report.feasible, report.nodes
-            );
+            let reason = reason.filter(|_| report.down.is_none());
+            let reason = reason.map_or_else(String::new, |it| format!(" {}", sentence(&it.cause)));
+            let fits =
+                format!("It would fit on {} of the {} nodes now", report.feasible, report.nodes);
+            let fits = format!("Pod {} is on node {node}. {fits}.{reason}", name(report));
             let taken = report.taken.as_ref().filter(|_| report.feasible > 0);
-            let taken = taken.map(|taken| format!(" {}", super::steps::sentence(&have(taken))));
+            let taken = taken.map(|taken| format!(" {}", sentence(&have(taken))));
             text += &screen.wrap("", &(fits + &taken.unwrap_or_default()));
         }
 
@@ -292,32 +289,14 @@ impl Detail<'_> {
         let databases: Vec<&Database> = databases.collect();
         if !databases.is_empty() {
             text += &format!("\n{}", grid(self.map, health, &databases, screen));
-            let gaps = report
-                .groups
-                .iter()
-                .flat_map(|name| health.database(name).unknown.iter().map(move |gap| (name, gap)));
-            text += &gaps_text(gaps, screen);
+            text +=
+                &screen.paragraphs(&gap_lines(self.map, health, |it| report.groups.contains(it)));
         }
         text += &zones(report, screen);
         text.extend(report.spread.iter().map(|count| spread_text(count, screen)));
-        if report.node.is_none() {
-            text += &self.others(invocation, screen);
-        }
         if self.is_verbose {
             text += &tables(report, screen);
         }
         text
-    }
-
-    /// The other changes that would help.
-    fn others(&self, invocation: &Invocation, screen: &Screen) -> String {
-        let printer = StepsText { invocation, screen, indent: "  " };
-        let others = self.report.unblock.iter().skip(1);
-        let others: String = others.map(|change| help("You could ", change, printer)).collect();
-        if others.is_empty() {
-            others
-        } else {
-            format!("\nThese changes would also help:\n{others}")
-        }
     }
 }

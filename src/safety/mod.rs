@@ -22,8 +22,8 @@ mod tests;
 
 pub(crate) use self::blocker::{Blocker, WITHOUT_SOURCE};
 pub(crate) use self::conditions::{
-    database_of, groups_of, has_unknown_copies, is_recreated, keeps_claims, known_places,
-    members_are_up, obeys_closing, sharers_of_disks, targets_of,
+    database_of, groups_of, is_recreated, keeps_claims, known_places, members_are_up,
+    obeys_closing, sharers_of_disks, targets_of,
 };
 pub(crate) use self::departure::{Clearance, Departure, Verdict, is_displaceable};
 pub(crate) use self::exposure::{Crowding, Exposure, piles_up};

@@ -27,9 +27,9 @@ pub(crate) enum Restriction {
     Guess,
     #[error("the member may have the only copy of some data")]
     Copies,
-    #[error("no readiness probe shows that the members work")]
+    #[error("not all members have a readiness probe, so their health is not known")]
     NoProbe,
-    #[error("a member can be ready before it has caught up")]
+    #[error("a member that reports Ready may not have caught up yet")]
     ReadyEarly,
     #[error("the member may return with a changed pod template")]
     OtherTemplate,

@@ -16,7 +16,7 @@ pub(crate) use self::block::{command_lines, guard, hint_lines, in_one_block};
 pub use self::command::Command;
 pub(crate) use self::command::Permission;
 pub(crate) use self::constructors::WAIT_MAX;
-pub(crate) use self::text::{printable, quote, url_segment};
+pub(crate) use self::text::{capital, printable, quote, sentence, url_segment};
 use crate::model::Str;
 
 /// A little longer than the printed commands wait. A member may have to copy its data in this time.
@@ -41,6 +41,9 @@ pub struct Step {
     /// The first command evicts the pod. `plan --apply` does that itself.
     #[serde(skip)]
     pub(crate) starts_with_eviction: bool,
+    /// The sentences of `text`, each with the label under which a screen shows it.
+    #[serde(skip)]
+    pub(crate) parts: Vec<(Label, String)>,
     #[serde(skip)]
     pub(crate) brief: Brief,
     /// Why Argo CD or Flux would undo the step, and what to do about that.
@@ -51,6 +54,24 @@ pub struct Step {
     pub(crate) time_limit: Duration,
 }
 
+/// What a line of a finding is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub(crate) enum Label {
+    Cause,
+    Impact,
+    /// A file and a line.
+    In,
+    Fix,
+    /// What the fix costs or destroys.
+    Risk,
+    /// Commands that change the cluster.
+    Run,
+    /// Another fix.
+    Or,
+    /// A command that only reads.
+    More,
+}
+
 /// What the short form of advice, which has no commands, shows for a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Brief {
@@ -58,8 +79,6 @@ pub(crate) enum Brief {
     Text,
     /// This line, which stands for all steps of a move.
     Move(String),
-    /// This sentence below the list, once for all steps that have it.
-    Note(&'static str),
     /// Nothing, because the step only checks, waits or prepares.
     Omitted,
 }
@@ -122,9 +141,11 @@ pub enum Closing {
 
 impl Step {
     pub(crate) fn new(action: Action, text: impl Into<String>) -> Self {
+        let text = text.into();
         Self {
             action,
-            text: text.into(),
+            parts: vec![(Label::Fix, text.clone())],
+            text,
             commands: Vec::new(),
             undo: None,
             needs_person: Vec::new(),
@@ -138,6 +159,29 @@ impl Step {
     pub(crate) fn with(mut self, commands: impl IntoIterator<Item = Command>) -> Self {
         self.commands.extend(commands);
         self
+    }
+
+    /// Adds whole sentences. What has been said before stays as it is.
+    pub(crate) fn adding(
+        mut self,
+        label: Label,
+        sentences: impl IntoIterator<Item = impl ToString>,
+    ) -> Self {
+        for sentence in sentences.into_iter().map(|it| it.to_string()) {
+            let or = if label == Label::Or { "or " } else { "" };
+            self.text = format!("{}. {}", self.text, capital(&format!("{or}{sentence}")));
+            self.parts.push((label, sentence));
+        }
+        self
+    }
+
+    /// The same action and commands, with the words of another step.
+    pub(crate) fn worded_as(self, Self { text, parts, .. }: Self) -> Self {
+        Self { text, parts, ..self }
+    }
+
+    pub(crate) fn worded(self, text: impl Into<String>) -> Self {
+        self.worded_as(Self::manual(text))
     }
 
     pub(crate) fn briefly(self, brief: Brief) -> Self {
@@ -178,11 +222,16 @@ pub(crate) fn by_hand(text: impl Into<String>, steps: &[Step]) -> Step {
     Step { undo, revert, ..Step::new(Action::Manual { hints }, text) }
 }
 
+/// The same, with the words of the first step.
+pub(crate) fn all_by_hand(steps: &[Step]) -> Step {
+    steps.iter().take(1).cloned().fold(by_hand("", steps), Step::worded_as)
+}
+
 /// The same steps without the commands that change anything, for objects that may not be what runs.
 pub(crate) fn without_changes(steps: &[Step]) -> Vec<Step> {
     let without = |step: &Step| match step.action {
         Action::Inspect => step.clone(),
-        _ => Step::manual(&step.text).briefly(step.brief.clone()),
+        _ => Step::manual("").worded_as(step.clone()).briefly(step.brief.clone()),
     };
     steps.iter().map(without).collect()
 }

@@ -24,6 +24,24 @@ fn is_control(c: char) -> bool {
         || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{fffe}' | '\u{ffff}')
 }
 
+/// With a capital letter, unless the text starts with a name.
+pub(crate) fn capital(text: &str) -> String {
+    let word = text.split(' ').next().unwrap_or_default().trim_end_matches('.');
+    let is_name = word.contains(|c: char| "-./".contains(c) || c.is_ascii_digit())
+        || word.contains(char::is_uppercase)
+        || word == "kubectl";
+    let mut letters = text.chars();
+    match letters.next().filter(|_| !is_name) {
+        Some(first) => format!("{}{}", first.to_uppercase(), letters.as_str()),
+        None => text.to_owned(),
+    }
+}
+
+/// With a capital letter and a full stop. JSON at the end gets none, so that it can be copied.
+pub(crate) fn sentence(text: &str) -> String {
+    capital(text) + if text.is_empty() || text.ends_with(['.', ']', '}']) { "" } else { "." }
+}
+
 /// One word for a POSIX shell.
 pub(crate) fn quote(argument: &str) -> String {
     let argument = printable(argument);

@@ -10,3 +10,15 @@ pub use builders::{
     NodeBuilder, PodBuilder, namespace, node, node_term, pod, requirement, selector,
 };
 pub use random_cluster::random_cluster;
+
+/// A preset with one part for the pods with the label `app: db`. `fields` has the other fields of
+/// that part, in the flow style of YAML.
+#[cfg(test)]
+pub(crate) fn preset(fields: &str) -> crate::groups::Preset {
+    let text = format!(
+        "{{name: db, title: Database, parts: [{{match: {{matchLabels: {{app: db}}}}, {fields}}}], \
+         scheduler: {{field: spec.schedulerName}}, defaultPlacement: none, \
+         verified: {{by: source, release: v1}}}}"
+    );
+    crate::groups::Preset::parse("db", &text).unwrap()
+}

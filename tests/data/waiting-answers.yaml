@@ -28,7 +28,7 @@
   command: >-
     kubectl patch --namespace gate pod/ledger-0 --type json --patch '[{"op":"remove","path":"/spec/schedulingGates"}]'
 - pod: scheduler/vault-0
-  cause: no scheduler seems to run under the name stork, its schedulerName
+  cause: its schedulerName is stork, and no such scheduler seems to run
   command: >-
     kubectl patch --namespace scheduler statefulset.apps vault --type merge --patch '{"spec":{"template":{"spec":{"schedulerName":"default-scheduler"}}}}' && echo '{"apiVersion":"policy/v1","deleteOptions":{"preconditions":{"uid":"pod-scheduler-vault-0"}},"kind":"Eviction","metadata":{"name":"vault-0"}}' | kubectl create --raw /api/v1/namespaces/scheduler/pods/vault-0/eviction -f -
 - pod: claim/blog-5c7b-ddddd
@@ -68,7 +68,7 @@
     kubectl get daemonsets --all-namespaces
 - pod: port/pg-0
   cause: pod proxy uses the host port 5432 of node a1
-  manual: evict pod proxy
+  manual: pod proxy
 - pod: affinity/graph-0
   cause: no node has the label topology.kubernetes.io/zone=d, which its node affinity requires
   command: >-

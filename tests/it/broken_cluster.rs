@@ -33,7 +33,7 @@ fn printed_commands_cost_no_quorum_while_a_zone_is_down_or_a_member_crashes() {
     rig.wait_for_pods(&[("Ready", 7), ("NotReady", 1), ("Terminating", 4)]);
     let map =
         rig.check_map(&["✗ ledger ●● × ·", "✗ locks ●● × ·", "✗ orders ● ×× ·", "✗ spread ● × ●"]);
-    assert!(map.contains("1 of 4 databases has no quorum now."), "{map}");
+    assert!(map.contains("1 of 4 databases is down."), "{map}");
     assert!(map.contains("Down now: zone b."), "{map}");
     follow_all_advice(&rig, &["ledger", "locks", "orders"], &["ledger-2", "locks-2", "orders-1"]);
 

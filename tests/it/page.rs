@@ -187,7 +187,7 @@ fn the_page_has_the_marks_the_order_and_the_moves_of_the_terminal() {
     for (arguments, selector, is_shown) in [
         (&["--demo"][..], ".databases summary", ['✗', '✓', '!']),
         (&["-v", worst[0], worst[1]], ".databases summary", ['✗', '✓', '!']),
-        (&["plan", "--demo"], ".finding > .steps li", ['1', '2', '3']),
+        (&["plan", "--demo"], ".finding > .about", ['A', 'A', 'A']),
     ] {
         let run = |format| crate::command::quorate(&[arguments, &[format]].concat()).stdout;
         let file = folder().join("terminal.html");
@@ -198,12 +198,12 @@ fn the_page_has_the_marks_the_order_and_the_moves_of_the_terminal() {
         )));
 
         let text = String::from_utf8(run("-o=text")).unwrap();
-        let rows: Vec<&str> =
-            text.lines().skip(1).filter(|line| line.starts_with(is_shown)).collect();
+        let rows = text.lines().skip(1).filter(|line| line.starts_with(is_shown));
+        let rows = Vec::from_iter(rows.filter(|line| !line.ends_with(':')));
         assert_eq!(shown.len(), rows.len(), "{shown:?} {text}");
         for (shown, row) in shown.iter().zip(rows) {
-            let expected = match row.split_once(". ") {
-                Some((_, line)) => line.to_owned(),
+            let expected = match row.split_once(": ") {
+                Some((level, title)) => format!("{level}{title}"),
                 None => row.split(' ').take(2).collect(),
             };
             assert!(shown.starts_with(&expected), "{shown}: {row}");

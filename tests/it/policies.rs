@@ -206,11 +206,7 @@ fn check_degraded(cluster: &Cluster) {
         let pod = event.regarding.unwrap().name.unwrap();
         assert!(pod.starts_with("queue-"), "{pod}");
         let note = event.note.unwrap();
-        for part in [
-            "which has 2 of its 4 members (it can lose 1 of 4 members)",
-            "no placement helps with 3 zones; to repair it: add nodes in 1 more zone",
-            "or run 5 members",
-        ] {
+        for part in ["2 of its 4 members", "helps with 3 zones", "1 more zone", "5 members"] {
             assert!(note.contains(part), "{note}");
         }
     }

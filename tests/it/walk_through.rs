@@ -9,7 +9,7 @@ const PAGE: &str = include_str!("../../docs/start.md");
 /// A command of the page.
 struct Step {
     line: &'static str,
-    /// The output below the command. `…` stands for lines that the page leaves out.
+    /// The output below the command.
     shown: Vec<&'static str>,
 }
 
@@ -27,7 +27,7 @@ fn steps_of(page: &'static str) -> Vec<Step> {
     let steps = page.split("\n    $ ").skip(1).map(|text| {
         let (line, rest) = text.split_once('\n').unwrap_or((text, ""));
         let block = rest.lines().take_while(|line| line.is_empty() || line.starts_with("    "));
-        let shown = block.map(str::trim).filter(|line| !["", "…"].contains(line));
+        let shown = block.map(str::trim).filter(|line| !line.is_empty());
         Step { line, shown: shown.collect() }
     });
     steps.collect()

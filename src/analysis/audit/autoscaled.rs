@@ -66,8 +66,8 @@ pub(super) fn finding<'a>(
         // Required anti-affinity would force this member off the host that it shares, and the
         // autoscaler may not add a node that the member and its volume can use.
         Step::manual(format!(
-            "first move the members apart: {} shares its host, and could stay pending with this \
-             rule. Then run this command again",
+            "first move the members apart, and then run this command again. Pod {} shares its \
+             host, and could stay Pending with that rule",
             pod.key.name,
         ))
         .into()
@@ -75,13 +75,9 @@ pub(super) fn finding<'a>(
         Separation { remedies, replay, group, level }
             .with_rule(Vec::new(), remedies.own_hosts(group, member))
     };
-    Some(Finding {
-        text: "no required anti-affinity keeps the autoscaler from gathering the members on one \
-               host. With it, each member needs a host, and stays pending without one"
-            .to_owned(),
-        remedy,
-        ..Finding::about(group, Severity::Info, FindingKind::NotGuaranteed)
-    })
+    let title = format!("the autoscaler may gather the members of {database} on one host");
+    let finding = Finding::about(group, Severity::Info, FindingKind::NotGuaranteed);
+    Some(Finding { remedy, ..finding.saying(&title, "they have no required anti-affinity", "") })
 }
 
 fn is_autoscaled(question: &AuditQuestion<'_>) -> bool {

@@ -96,7 +96,7 @@ pub(crate) fn guess(group: &GroupStanding<'_>) -> Option<String> {
     definition.rule_is_guess.then(|| match text {
         Some(text) => text,
         None if group.is_stateless_guess() => "one of its pods is enough".to_owned(),
-        None => format!("it can lose {} of {}", group.units.tolerance, words::all(group)),
+        None => format!("it needs {}", words::share(group, group.needed())),
     })
 }
 

@@ -16,6 +16,7 @@ use crate::model::{Place, Str, counted};
 use crate::placement::{GroupStanding, State};
 use crate::safety::admission::Refusal;
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
+use crate::steps::{Label, Step};
 
 /// Limits the work of one audit: the number of simulated pod placements times the number of nodes.
 /// Once it is used up, the remaining nodes are only checked for evictions that budgets refuse from
@@ -226,7 +227,7 @@ impl DrainObstacle<'_> {
             Self::Pending(budget, cause) => format!(
                 "PodDisruptionBudget {} allows only {} to be down, but {} cannot start on another \
                  node{}",
-                budget.object.metadata.name,
+                budget.key(),
                 counted(budget.allowance.disruptions() as usize, "pod"),
                 pods.unwrap_or("each node has several that"),
                 cause.clause(),
@@ -236,7 +237,7 @@ impl DrainObstacle<'_> {
             }
             Self::LastCopy(reason) if pods.is_some() => reason.clone(),
             Self::LastCopy(_) => {
-                format!("each has the last copy of a volume, so {}", longhorn::KEEPS_BUDGET)
+                format!("each has the last copy of a volume. {}", longhorn::KEEPS_BUDGET)
             }
         }
     }
@@ -249,16 +250,16 @@ impl DrainObstacle<'_> {
         is_safe: bool,
     ) -> Remedy {
         match self {
-            Self::Overlap(_) => "keep only one of these PodDisruptionBudgets".to_owned().into(),
+            Self::Overlap(_) => "keep only one of these PodDisruptionBudgets".into(),
             Self::Refusal(budget) if budget.object.is_stale() && !budget.is_uncountable() => {
-                "wait, or check that kube-controller-manager runs".to_owned().into()
+                "wait, or check that kube-controller-manager runs".into()
             }
             Self::Refusal(budget) => remedies.allow_eviction(budget, group),
-            Self::Pending(_, PendingCause::CordonIgnored(keys)) => format!(
-                "set nodeTaintsPolicy: Honor in the topology spread constraint over {keys} (if an \
-                 operator manages the pods, in the custom resource). This restarts the pods, so \
-                 do it only while all are ready"
-            )
+            Self::Pending(_, PendingCause::CordonIgnored(keys)) => Step::manual(format!(
+                "set nodeTaintsPolicy: Honor in the topology spread constraint over {keys}. If an \
+                 operator manages the pods, do that in the custom resource"
+            ))
+            .adding(Label::Risk, ["this restarts the pods, so do it only while all are ready"])
             .into(),
             Self::Pending(_, PendingCause::NotAdmitted(refusal)) => refusal.remedy().into(),
             Self::Pending(budget, _) => {
@@ -266,10 +267,8 @@ impl DrainObstacle<'_> {
                 remedies.spread_out(budget, allowed, most, is_safe)
             }
             Self::Switchover(NoSwitchover::Unready(pod)) => format!("first repair {pod}").into(),
-            Self::Switchover(NoSwitchover::OperatorDown) => {
-                "first repair the operator".to_owned().into()
-            }
-            Self::LastCopy(_) => longhorn::REMEDY.to_owned().into(),
+            Self::Switchover(NoSwitchover::OperatorDown) => "first repair the operator".into(),
+            Self::LastCopy(_) => longhorn::remedy().into(),
         }
     }
 }
@@ -284,6 +283,23 @@ fn changed_by(snapshot: &Snapshot, budgets: &BudgetIndex<'_>, pod: &PodInfo) -> 
         .chain(pod.deployment().map(|name| ("Deployment", name)));
     let all = objects.filter_map(|it| snapshot.gaps.overlay_of(it.0, &pod.key.namespace, it.1));
     all.filter(|it| !it.always_blocks).flat_map(|it| it.causes.iter().cloned()).collect()
+}
+
+/// The audit's finding for each budget that blocks the drain of one of these nodes in every order.
+pub(super) fn of_nodes(
+    drains: &Drains<'_>,
+    nodes: impl Iterator<Item = NodeIndex>,
+    groups: &[GroupStanding<'_>],
+    remedies: &Remedies<'_>,
+) -> BTreeMap<String, Finding> {
+    let mut left = WORK_MAX / drains.scheduling.view.nodes().present().len().max(1_000);
+    let held = nodes.flat_map(|node| always_held(drains, node, &mut left));
+    let found = held.filter_map(|held| {
+        let blocked = [Blocked::new(drains, held, None)?];
+        let finding = findings(&blocked, drains.budgets, groups, remedies).pop()?;
+        Some((blocked[0].drain.blocked_by.clone(), finding))
+    });
+    found.collect()
 }
 
 /// Returns the findings about blocked drains. Nodes that the same budgets block share a finding.
@@ -320,19 +336,13 @@ pub(super) fn findings(
         };
         let because =
             if others.is_empty() { because.clone() } else { first.obstacle.reason(budgets, None) };
-        let mut text = format!("{subject} cannot be drained: {because}");
         let group = first.pods.iter().find_map(|pod| by_pod.own(&pod.uid).next());
-        let is_named = group.is_some() || matches!(first.obstacle, DrainObstacle::LastCopy(_));
-        if let Some(pod) = first.pods.first().filter(|_| !is_named) {
-            text += &format!(" (namespace {})", pod.key.namespace);
-        }
-
         let pods = || first.pods.iter().map(|pod| &**pod);
         let changed_by =
             distinct(pods().flat_map(|pod| changed_by(remedies.snapshot, budgets, pod)));
-        if !changed_by.is_empty() {
-            text += ", unless a patch, a variable or another file changes that";
-        }
+        let doubt = "a patch, a variable or another file may change that";
+        let doubt = if changed_by.is_empty() { "" } else { doubt };
+        let finding = Finding::about_cluster(Severity::Medium, FindingKind::DrainBlocked);
 
         // Whether each database would still serve if all blocked pods of one node left at once.
         let is_safe = several.iter().all(|blocked| {
@@ -347,11 +357,10 @@ pub(super) fn findings(
         findings.push(Finding {
             places: remedies.places_of_pods(covering, pods()),
             changed_by,
-            text,
             remedy: first.obstacle.remedy(group, remedies, most, is_safe),
             domains: nodes.cloned().collect(),
             group: group.map(|group| group.key.to_string()),
-            ..Finding::about_cluster(Severity::Medium, FindingKind::DrainBlocked)
+            ..finding.saying(&format!("{subject} cannot be drained"), &because, doubt)
         });
     }
     findings

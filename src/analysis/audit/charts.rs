@@ -10,8 +10,7 @@ use crate::model::{Labels, Str};
 const MANAGED_BY: [&str; 2] = ["app.kubernetes.io/managed-by", "heritage"];
 const HELM: &str = "Helm";
 
-/// The warning that is appended to advice if the changed object comes from a Helm chart.
-const UNDONE: &str = " (also in the values of its Helm chart, or the next upgrade undoes it)";
+const UNDONE: &str = "also change the values of its Helm chart, or the next upgrade undoes this";
 
 /// How a Helm chart affects the object that the advice tells a user to change.
 #[derive(Clone, Copy, Debug)]
@@ -48,33 +47,29 @@ impl Chart {
         if self.has_values { of_object.into() } else { field.clone() }
     }
 
-    /// Returns the warning that a Helm upgrade undoes the change, or an empty string if no chart
-    /// owns the object. If `field` is a value of the chart, the warning names it.
-    pub(super) fn note(self, field: Option<&str>) -> String {
-        if !self.is_owner {
-            return String::new();
-        }
-        match field.filter(|_| self.has_values) {
+    /// Returns the warning that a Helm upgrade undoes the change, if a chart owns the object. If
+    /// `field` is a value of the chart, the warning names it.
+    pub(super) fn note(self, field: Option<&str>) -> Option<String> {
+        self.is_owner.then(|| match field.filter(|_| self.has_values) {
             Some(value) => format!(
-                " (also with {value} in the values of its Helm chart, or the next upgrade undoes \
-                 it)"
+                "also set {value} in the values of its Helm chart, or the next upgrade undoes this"
             ),
             None => UNDONE.to_owned(),
-        }
+        })
     }
 }
 
-/// Returns the warning that a Helm upgrade undoes a change of this PodDisruptionBudget, or an empty
-/// string if the budget is not from a chart. `database` has the release name and the chart of the
+/// Returns the warning that a Helm upgrade undoes a change of this PodDisruptionBudget, if it is
+/// from a chart. `database` has the release name and the chart of the
 /// database that the budget covers. A budget without Helm's labels also counts as part of that
 /// chart if its name starts with the release name, because charts name their objects that way.
-pub(super) fn budget_note(budget: &ObjectMeta, database: Option<(&str, Chart)>) -> &'static str {
+pub(super) fn budget_note(
+    budget: &ObjectMeta,
+    database: Option<(&str, Chart)>,
+) -> Option<&'static str> {
     let is_of_release =
         database.is_some_and(|(release, chart)| chart.is_owner && budget.name.starts_with(release));
-    match is_of_release || is_of_helm(&budget.labels) {
-        true => UNDONE,
-        false => "",
-    }
+    (is_of_release || is_of_helm(&budget.labels)).then_some(UNDONE)
 }
 
 pub(crate) fn is_of_helm(labels: &Labels) -> bool {

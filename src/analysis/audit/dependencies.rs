@@ -5,47 +5,41 @@ use super::words;
 use crate::model::Str;
 use crate::placement::map::DECLARED;
 use crate::placement::{GroupStanding, HOST, Stops};
+use crate::snapshot::View;
 use crate::steps::{Command, Step};
 
-/// One finding for each dependency that is down, or that one failure domain would stop.
-pub(super) fn findings(group: &GroupStanding<'_>, stops: &Stops<'_>) -> Vec<Finding> {
-    group.dependencies.iter().filter_map(|needed| finding(group, stops, needed)).collect()
-}
-
-fn finding(
+/// A finding if the group that is `needed` is down, or if one failure domain would stop it.
+pub(super) fn finding(
+    view: &View<'_>,
     group: &GroupStanding<'_>,
     stops: &Stops<'_>,
     needed: &GroupStanding<'_>,
 ) -> Option<Finding> {
-    let name = &needed.key;
+    let [own, name] = [group, needed].map(|it| words::name(view.snapshot(), &it.key));
     if needed.serves().is_no() {
-        return Some(Finding {
-            text: format!("the database does not work, because it needs {name}, which is down"),
-            remedy: format!("bring back {name}").into(),
-            ..Finding::about(group, Severity::Critical, FindingKind::Dependency)
-        });
+        let cause = format!("it depends on {name}, which is down");
+        let finding = Finding::about(group, Severity::Critical, FindingKind::Dependency);
+        let finding = finding.saying(&format!("{own} is down"), &cause, "");
+        return Some(Finding { remedy: format!("bring back {name}").into(), ..finding });
     }
 
     // Report only the narrowest level at which a failure stops the dependency. If the failure of
     // one host stops it, the failure of that host's zone obviously does too.
-    let all = stops.possible().filter(|stop| stop.short.key == *name);
+    let all = stops.possible().filter(|stop| stop.short.key == needed.key);
     let level = all.clone().max_by_key(|stop| stop.level != DECLARED)?.level;
     let there = all.filter(|stop| stop.level == level);
     let domains: Vec<Str> = there.clone().map(words::stop).collect();
     let remedy = match needed.is_tolerant() {
-        true => Step::inspect(format!("repair {name}"), Command::quorate("fix").operand(name)),
+        true => Step::inspect(format!("repair {name}"), Command::quorate("fix").operand(&name)),
         false => Step::manual(format!("run {name} with three members, in different domains")),
     };
     let severity = if level == HOST { Severity::Critical } else { Severity::High };
+    let title = format!("{own} would stop if {} failed", words::any_of(&domains));
+    let cause = format!("it depends on {name}, which would stop");
     Some(Finding {
-        text: format!(
-            "the database stops if {} fails, because it needs {name} ({})",
-            words::any_of(&domains),
-            words::rule(needed),
-        ),
         remedy: remedy.into(),
         takes_quorum: true,
         domains: there.map(|stop| stop.domain.clone()).collect(),
-        ..Finding::about(group, severity, FindingKind::Dependency)
+        ..Finding::about(group, severity, FindingKind::Dependency).saying(&title, &cause, "")
     })
 }

@@ -32,14 +32,12 @@ pub(super) fn finding(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> Opt
     let names = wiped.map(|member| &member.pod.key.name);
     let names: Vec<&Str> = names.filter(|name| !name.contains("-arbiter-")).collect();
 
-    (has_data && !names.is_empty()).then(|| Finding {
-        text: format!(
-            "each eviction wipes a member: the data of {} is in an emptyDir",
-            words::names(names)
-        ),
-        remedy: "give the members PersistentVolumeClaims, unless the data is only a cache"
-            .to_owned()
-            .into(),
-        ..Finding::about(group, Severity::Medium, FindingKind::BudgetTooLoose)
+    (has_data && !names.is_empty()).then(|| {
+        let name = words::name(remedies.snapshot, &group.key);
+        let title = format!("a member of {name} loses its data when it is evicted");
+        let cause = format!("the data of {} is in an emptyDir", words::names(names));
+        let remedy = format!("use PersistentVolumeClaims for {name}, unless it is only a cache");
+        let finding = Finding::about(group, Severity::Medium, FindingKind::BudgetTooLoose);
+        Finding { remedy: remedy.into(), ..finding.saying(&title, &cause, "") }
     })
 }

@@ -15,7 +15,7 @@ use crate::groups::GroupKey;
 use crate::model::{LabelSelector, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::{PodInfo, Snapshot};
-use crate::steps::{Command, Step};
+use crate::steps::{Command, Label, Step};
 
 /// Why evictions can take more members than a group can lose.
 pub(super) enum Weakness {
@@ -81,7 +81,8 @@ pub(super) fn add_findings(
                 let place =
                     |name: &Str| gaps.places_of("PodDisruptionBudget", &group.key.namespace, name);
                 let places = names.iter().flat_map(place).cloned().collect();
-                findings.add(Finding { places, ..too_loose(group, &names, at_once) });
+                let name = words::name(findings.remedies().snapshot, &group.key);
+                findings.add(Finding { places, ..too_loose(&name, group, &names, at_once) });
             }
             None => {}
         }
@@ -131,53 +132,31 @@ fn new_budget(
             Command::kubectl("create poddisruptionbudget").namespace(namespace).operand(cluster);
         Step::patch(text, create.flag("--selector", labels.join(",")).flag("--max-unavailable", 1))
     } else {
-        Step::manual(format!("{text}, or let its operator or chart create one"))
+        Step::manual(text).adding(Label::Or, ["let its operator or chart create one"])
     };
-    Some(Finding {
-        text:
-            "the database has no PodDisruptionBudget, so that draining several nodes at once can \
-               stop it"
-                .to_owned(),
-        remedy: step.into(),
-        ..Finding::about(first, Severity::Info, FindingKind::NoBudget)
-    })
+    let finding = without_budget(groups);
+    Some(Finding { group: Some(first.key.to_string()), remedy: step.into(), ..finding })
 }
 
-fn too_loose(group: &GroupStanding<'_>, budgets: &[Str], at_once: u32) -> Finding {
+fn too_loose(name: &str, group: &GroupStanding<'_>, budgets: &[Str], at_once: u32) -> Finding {
     let covered = match budgets {
         [only] => format!("PodDisruptionBudget {only} allows"),
         several => format!("PodDisruptionBudgets {} together allow", words::names(several)),
     };
-    Finding {
-        text: format!(
-            "a drain of several nodes can stop the database: {covered} the eviction of {at_once} \
-             of {} members at once ({})",
-            group.size,
-            words::rule(group),
-        ),
-        remedy: "drain one node at a time, and wait until all members are ready".to_owned().into(),
-        ..Finding::about(group, Severity::Medium, FindingKind::BudgetTooLoose)
-    }
+    let title = format!("draining several nodes at once could stop {name}");
+    let cause = format!("{}, but {covered} {at_once} evictions at once", words::rule(group));
+    let finding = Finding::about(group, Severity::Medium, FindingKind::BudgetTooLoose);
+    let remedy = "drain one node at a time, and wait until all members are ready".into();
+    Finding { remedy, ..finding.saying(&title, &cause, "") }
 }
 
 fn without_budget(groups: &[&GroupStanding<'_>]) -> Finding {
-    let databases: BTreeSet<String> = groups.iter().map(|group| group.key.database()).collect();
-    let databases: Vec<Str> = databases.into_iter().map(Str::from).collect();
-    let (count, them) = match databases.len() {
-        1 => ("1 database has".to_owned(), "it"),
-        several => (format!("{several} databases have"), "them"),
+    let databases: BTreeSet<Str> = groups.iter().map(|it| it.key.database().into()).collect();
+    let title = format!("draining several nodes at once could stop {}", words::names(&databases));
+    let (cause, remedy) = match databases.len() {
+        1 => ("it has no PodDisruptionBudget", "create one with maxUnavailable: 1"),
+        _ => ("they have no PodDisruptionBudget", "create one for each, with maxUnavailable: 1"),
     };
-    Finding {
-        text: format!(
-            "{count} no PodDisruptionBudget, so that draining several nodes at once can stop \
-             {them}: {}",
-            words::names(&databases),
-        ),
-        remedy:
-            "create a PodDisruptionBudget with maxUnavailable: 1 for each, or let its operator \
-                 create one"
-                .to_owned()
-                .into(),
-        ..Finding::about_cluster(Severity::Info, FindingKind::NoBudget)
-    }
+    let finding = Finding::about_cluster(Severity::Info, FindingKind::NoBudget);
+    Finding { remedy: remedy.into(), ..finding.saying(&title, cause, "") }
 }

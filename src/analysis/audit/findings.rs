@@ -14,7 +14,8 @@ use crate::analysis::policy_status::{PolicyProblem, policy_of};
 use crate::analysis::replay::Replay;
 use crate::analysis::roles;
 use crate::analysis::warnings::policy_name;
-use crate::model::{PodKey, Str};
+use crate::model::{PodKey, Str, any_of};
+use crate::moves::with_warning;
 use crate::placement::map::DECLARED;
 use crate::placement::{
     DomainMembers, FailureDomains, GroupStanding, HOST, LevelDomains, LevelStanding, REGION, State,
@@ -109,7 +110,8 @@ impl<'a> Findings<'a> {
             self.found.extend(shortfalls::too_few_hosts(group, &self.remedies));
             self.found.extend(shortfalls::untolerant(group, &self.remedies));
             let stops = Stops::of(group, self.domains);
-            self.found.extend(dependencies::findings(group, &stops));
+            let of_needed = |needed| dependencies::finding(self.view, group, &stops, needed);
+            self.found.extend(group.dependencies.iter().filter_map(of_needed));
             self.found.extend(spot::finding(self.view, group));
             self.found.extend(empty_dirs::finding(group, &self.remedies));
             if group.is_tolerant() {
@@ -124,15 +126,25 @@ impl<'a> Findings<'a> {
         }
     }
 
-    /// Completes and adds `finding`, which is about the failure domains in `stops`. If the failure
-    /// of any of them is certain to stop the group, the text gets the prefix "the database stops".
-    /// Otherwise, it gets "the database may stop", and the finding becomes `Incomplete`, with a
-    /// medium or low severity.
-    fn add_stops(&mut self, group: &GroupStanding<'_>, stops: &[Stop<'_>], mut finding: Finding) {
-        finding.domains = stops.iter().map(|stop| stop.domain.clone()).collect();
-        finding.takes_quorum = stops.iter().any(|stop| stop.is_certain);
-        let stop = if finding.takes_quorum { "stops" } else { "may stop" };
-        finding.text = format!("the database {stop} {}", finding.text);
+    /// Completes and adds `finding`, which is about the failure domains in `stops`. If none of them
+    /// is certain to stop the group, the finding becomes `Incomplete`, with a medium or low
+    /// severity.
+    fn add_stops(
+        &mut self,
+        group: &GroupStanding<'_>,
+        stops: &[Stop<'_>],
+        finding: Finding,
+        [cause, impact]: [&str; 2],
+    ) {
+        let mut places = Vec::from_iter(stops.iter().map(|stop| self.shown(stop)));
+        places.dedup();
+        let takes_quorum = stops.iter().any(|stop| stop.is_certain);
+        let name = words::name(self.view.snapshot(), &group.key);
+        let would = if takes_quorum { "would" } else { "might" };
+        let title = format!("{name} {would} stop if {} failed", words::any_of(&places));
+        let domains = stops.iter().map(|stop| stop.domain.clone()).collect();
+        let mut finding =
+            Finding { takes_quorum, domains, ..finding }.saying(&title, cause, impact);
         if !finding.takes_quorum {
             finding.kind = FindingKind::Incomplete;
             finding.severity =
@@ -169,18 +181,18 @@ impl<'a> Findings<'a> {
             let is_ignored = policies.refusal(&key).is_some();
             let severity = if is_ignored { Severity::High } else { Severity::Medium };
             let policy = policy_name(&key);
+            let title = format!("{policy} does not work as written");
             let wide = if key.namespace.is_empty() { "Cluster" } else { "" };
             let kind = format!("{wide}PlacementPolicy");
             let gaps = &self.view.snapshot().gaps;
             self.add(Finding {
                 places: gaps.places_of(&kind, &key.namespace, &key.name).to_vec(),
-                text: format!("{policy} does not work as written: {problem}"),
                 remedy: Remedy {
                     field,
-                    resource: Some(policy),
-                    .."correct the policy".to_owned().into()
+                    resource: Some(policy.clone()),
+                    .."correct the policy".into()
                 },
-                ..Finding::about_cluster(severity, FindingKind::Policy)
+                ..Finding::about_cluster(severity, FindingKind::Policy).saying(&title, &problem, "")
             });
         }
     }
@@ -209,16 +221,16 @@ impl<'a> Findings<'a> {
         if most < PRIMARIES_MIN || most < 2 * ideal {
             return;
         }
+        let title =
+            format!("{most} databases would fail over at once if host {} failed", worst.node);
+        let all = primaries.total;
+        let cause = format!("it has {most} of the {all} primaries, and {ideal} would be its share");
         self.add(Finding {
-            text: format!(
-                "host {} has {most} of {} primaries, and {ideal} would be its share: if it fails, \
-                 {most} databases fail over at once",
-                worst.node, primaries.total
-            ),
             remedy: format!("switch {} of them over to members on other hosts", most - ideal)
                 .into(),
             domains: vec![worst.node.clone()],
             ..Finding::about_cluster(Severity::Medium, FindingKind::PrimariesPileUp)
+                .saying(&title, &cause, "")
         });
     }
 
@@ -229,34 +241,34 @@ impl<'a> Findings<'a> {
             if level.column.len() == 1 {
                 let name = level.column.domains().next().map(|domain| level.name(domain));
                 let name = name.unwrap_or_default();
+                let title = format!("the cluster has only one {word}");
+                let impact = format!("everything in {word} {name} would stop if it failed");
                 self.found.push(Finding {
-                    text: format!("the only {word} is {name}: if it fails, everything in it stops"),
                     remedy: one_domain_remedy(&level.key).into(),
                     domains: vec![name],
                     ..Finding::about_cluster(Severity::Info, FindingKind::OneDomainOnly)
+                        .saying(&title, "", &impact)
                 });
             }
             let all = self.view.nodes().present().len();
             let without = all.saturating_sub(level.column.holders().len());
             if without > 0 {
-                self.found.push(unknown_level(format!(
-                    "{without} of {all} nodes have no label {}: their {word} is not known",
-                    level.key
-                )));
+                let title = format!("the {word} of {without} of the {all} nodes is not known");
+                self.found
+                    .push(unknown_level(&title, &format!("they have no label {}", level.key)));
             }
         }
         let levels = &self.domains.levels;
         let known =
             |key: &Str| levels.iter().any(|one| words::level(&one.key) == words::level(key));
         let absent = topology.levels.iter().map(|level| &level.key).filter(|key| !known(key));
+        let kinds = any_of(absent.clone().map(|key| words::level(key)), usize::MAX);
         let absent = words::any_of(absent);
         let has_real_nodes =
             !self.view.nodes().present().is_empty() && !self.view.snapshot().has_example_nodes();
         if !absent.is_empty() && has_real_nodes {
-            let text = format!(
-                "no node has the label {absent}, so Quorate cannot check failures of this kind"
-            );
-            self.found.push(unknown_level(text));
+            let title = format!("the failure of a {kinds} is not checked");
+            self.found.push(unknown_level(&title, &format!("no node has the label {absent}")));
         }
         self.found.extend(incomplete::of_cluster(self.view));
         self.found.extend(incomplete::of_manifests(self.view));
@@ -268,10 +280,6 @@ impl<'a> Findings<'a> {
     fn add_all_at_once(&mut self) {
         let domains = self.domains.declared.iter().filter(|domain| self.kills_all(&domain.hosts));
         let found = domains.map(|domain| Finding {
-            text: format!(
-                "every host needs {}: if it fails, all databases stop, and no placement helps",
-                domain.name
-            ),
             remedy: format!(
                 "add a second {}, and declare requires: any for the hosts that have both",
                 domain.name
@@ -279,7 +287,11 @@ impl<'a> Findings<'a> {
             .into(),
             takes_quorum: true,
             domains: vec![domain.name.clone()],
-            ..Finding::about_cluster(Severity::High, FindingKind::QuorumInDeclaredDomain)
+            ..Finding::about_cluster(Severity::High, FindingKind::QuorumInDeclaredDomain).saying(
+                &format!("all databases would stop if {} failed", domain.name),
+                "every host depends on it, so no placement helps",
+                "",
+            )
         });
         let found: Vec<Finding> = found.collect();
         self.found.extend(found);
@@ -296,17 +308,17 @@ impl<'a> Findings<'a> {
             domain.is_some_and(|domain| !self.kills_all(&domain.hosts))
         });
         let stops: Vec<Stop<'_>> = declared.copied().collect();
-        let names: Vec<Str> = stops.iter().map(words::stop).collect();
-        if names.is_empty() {
+        let Some(first) = stops.first().and_then(|it| self.domains.declared(it.domain)) else {
             return;
-        }
-        let finding = Finding {
-            text: format!("if {} fails ({})", words::any_of(&names), words::rule(group)),
-            remedy: format!("move members to hosts that do not need {}", words::names(&names))
-                .into(),
-            ..Finding::about(group, Severity::High, FindingKind::QuorumInDeclaredDomain)
         };
-        self.add_stops(group, &stops, finding);
+        let members = group.pods.voters().filter(|member| first.hosts.contains(member.node));
+        let pods = words::names(BTreeSet::from_iter(members.map(|member| &member.pod.key.name)));
+        let cause =
+            format!("{}, but the hosts of {pods} depend on {}", words::rule(group), first.name);
+        let names = words::names(stops.iter().map(|stop| stop.domain));
+        let remedy = format!("move members to hosts that do not depend on {names}").into();
+        let finding = Finding::about(group, Severity::High, FindingKind::QuorumInDeclaredDomain);
+        self.add_stops(group, &stops, Finding { remedy, ..finding }, [&cause, ""]);
     }
 
     /// Adds findings about the levels at which the failure of one domain stops the database.
@@ -340,42 +352,36 @@ impl<'a> Findings<'a> {
         snapshot.has_example_nodes() && !snapshot.gaps.selected.contains(stop.domain)
     }
 
+    /// For example `zone b`, or `one zone` if it is made up.
+    fn shown(&self, stop: &Stop<'_>) -> Str {
+        match self.is_made_up(stop) && stop.level != DECLARED {
+            true => format!("one {}", words::level(stop.level)).into(),
+            false => words::stop(stop),
+        }
+    }
+
     fn add_mendable(&mut self, group: &GroupStanding<'_>, deadly: &[Deadly<'_>]) {
         let [first, others @ ..] = deadly else { return };
-        let is_example = self.is_made_up(&first.stop);
-        let shown = |one: &Deadly<'_>| match self.is_made_up(&one.stop) {
-            true => format!("one {}", words::level(&one.level.key)).into(),
-            false => one.shown(),
+        let has = if self.is_made_up(&first.stop) { "can get" } else { "has" };
+        let place = self.shown(&first.stop);
+        let share = words::share(group, first.there.members);
+        let needed = group.units.size.saturating_sub(group.units.tolerance);
+        let crowding = match words::is_guess(group) {
+            true => {
+                format!("{place} {has} {share}, and Quorate assumes that {needed} must stay up")
+            }
+            false if first.there.members == group.units.size => format!("{place} {has} {share}"),
+            false => format!("{place} {has} {share}, and at least {needed} must stay up"),
         };
-        let mut also: Vec<Str> = others.iter().map(shown).collect();
-        also.dedup();
-        let first_shown = shown(first);
-        also.retain(|other| *other != first_shown);
-        let also = match also.is_empty() {
-            true => String::new(),
-            false => format!("; it also stops if {} fails", words::any_of(&also)),
-        };
-        let condition = match is_example && others.is_empty() && first.level.key != HOST {
-            true => format!(", if your nodes have {}s", words::level(&first.level.key)),
-            false => String::new(),
-        };
-        let severity = Severity::of_failure(&first.level.key);
+        let cause = with_warning(crowding, self.held(group, deadly).as_deref());
         // The widest level mends the others too, but the user may not have an example level.
         let widest = others.last().filter(|_| !self.view.snapshot().has_example_nodes());
         let remedy = self.separation(group, widest.unwrap_or(first).level);
-        let finding = Finding {
-            text: format!(
-                "if {} fails, which {} {} ({}){also}{condition}{}",
-                first_shown,
-                if is_example { "can get" } else { "has" },
-                words::share(group, first.there.members),
-                words::rule(group),
-                self.held(group, deadly),
-            ),
-            remedy,
-            ..Finding::about(group, severity, FindingKind::QuorumInDomain)
-        };
-        self.add_stops(group, &Vec::from_iter(deadly.iter().map(|domain| domain.stop)), finding);
+        let severity = Severity::of_failure(&first.level.key);
+        let finding =
+            Finding { remedy, ..Finding::about(group, severity, FindingKind::QuorumInDomain) };
+        let stops = Vec::from_iter(deadly.iter().map(|domain| domain.stop));
+        self.add_stops(group, &stops, finding, [&cause, ""]);
     }
 
     fn separation(&mut self, group: &GroupStanding<'_>, level: &LevelDomains) -> Remedy {
@@ -410,18 +416,21 @@ impl<'a> Findings<'a> {
         remedy.with_steps(steps)
     }
 
-    /// Returns a clause such as `; volumes keep db-0 and db-1 in zone a` if volumes tie too many
-    /// members to one of these domains. Otherwise, returns an empty string.
-    fn held(&self, group: &GroupStanding<'_>, deadly: &[Deadly<'_>]) -> String {
+    /// Returns a sentence if volumes tie too many members to one of these domains.
+    fn held(&self, group: &GroupStanding<'_>, deadly: &[Deadly<'_>]) -> Option<String> {
         let voters = group.voters();
         let held = deadly.iter().find_map(|one| {
             let pinned = pinned(self.view, group, one.level, one.there.domain, &voters);
             group.is_lost_with(&pinned).then_some((one, pinned))
         });
-        let Some((one, pinned)) = held else { return String::new() };
+        let (one, pinned) = held?;
         let pods: Vec<Str> = pinned.iter().map(|member| member.pod.key.name.clone()).collect();
         let preposition = if one.level.key == *HOST { "on" } else { "in" };
-        format!("; volumes keep {} {preposition} {}", words::names(&pods), one.shown())
+        Some(format!(
+            "Volumes keep {} {preposition} {}",
+            words::names(&pods),
+            words::stop(&one.stop)
+        ))
     }
 
     fn add_infeasible(
@@ -431,34 +440,21 @@ impl<'a> Findings<'a> {
         stops: &[Stop<'_>],
         narrower_hold: bool,
     ) {
-        let mut shown: Vec<Str> = stops.iter().map(words::stop).collect();
-        let mut there_are = if level.domains == 1 { "there is" } else { "there are" };
-        if stops.iter().any(|stop| self.is_made_up(stop)) {
-            shown = vec![format!("one {}", words::level(&level.key)).into()];
-            there_are = "the example has";
-        }
-        let within = if narrower_hold { "; it survives smaller failures" } else { "" };
+        let there_are = match level.domains {
+            _ if stops.iter().any(|stop| self.is_made_up(stop)) => "the example has",
+            1 => "there is",
+            _ => "there are",
+        };
+        let domains = words::levels(&level.key, level.domains);
+        let cause =
+            format!("{}, and {there_are} only {domains} that they can use", words::rule(group));
+        let impact = if narrower_hold { "it survives smaller failures" } else { "" };
         let remedy = self.remedies.feasible(group, &level.key, level.domains);
-        let remedy = self.remedies.naming_command(remedy);
         let finding = Finding {
-            text: format!(
-                "if {} fails, and no placement helps: {there_are} only {} for {} ({}){within}",
-                words::any_of(&shown),
-                words::levels(&level.key, level.domains),
-                words::all(group),
-                words::rule(group),
-            ),
             remedy: self.remedies.if_nodes_have(&level.key, remedy),
             ..Finding::about(group, Severity::of_failure(&level.key), FindingKind::Infeasible)
         };
-        self.add_stops(group, stops, finding);
-    }
-}
-
-impl Deadly<'_> {
-    /// Returns the domain's level and name, for example `zone zone-a`.
-    fn shown(&self) -> Str {
-        words::stop(&self.stop)
+        self.add_stops(group, stops, finding, [&cause, impact]);
     }
 }
 
@@ -471,12 +467,8 @@ fn one_domain_remedy(level: &str) -> String {
     }
 }
 
-fn unknown_level(text: String) -> Finding {
-    Finding {
-        text,
-        remedy: "label the nodes, or name your own labels in a file for --infrastructure"
-            .to_owned()
-            .into(),
-        ..Finding::about_cluster(Severity::Info, FindingKind::UnknownLevel)
-    }
+fn unknown_level(title: &str, cause: &str) -> Finding {
+    let remedy = "label the nodes, or name your own labels in a file for --infrastructure".into();
+    let finding = Finding::about_cluster(Severity::Info, FindingKind::UnknownLevel);
+    Finding { remedy, ..finding.saying(title, cause, "") }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::AuditQuestion;
 use super::remedies::Remedies;
 use super::report::{AuditReport, Finding, FindingKind, Severity};
+use crate::analysis::words::Names;
 use crate::placement::map::Map;
 use crate::placement::{ClusterStanding, FailureDomains};
 
@@ -16,9 +17,9 @@ pub(crate) enum Gate {
     Risk,
     /// A single failure would stop a database even when all its members are healthy.
     Placement,
-    /// A database can lose no member, for example because it has only one, or a fixed primary.
+    /// A database has no redundancy, for example because it has only one, or a fixed primary.
     Fragile,
-    /// A database has no quorum now.
+    /// A database is down now.
     Down,
     /// A node, a label, a custom resource or a permission is missing to judge a database.
     Unknown,
@@ -74,11 +75,15 @@ pub(crate) fn add_fragile(question: &AuditQuestion<'_>, map: &Map, report: &mut 
         let can_lose_none = database.can_lose == 0 || map.hosts.len() == 1;
         can_lose_none && !database.is_down && !known.contains(&database.name)
     });
+    let names = Names::from_iter(map.databases.iter().map(|it| it.name.clone()));
     let findings = fragile.map(|database| Finding {
         group: Some(database.name.clone()),
-        text: "the database stops if one of its hosts fails: it can lose no member".to_owned(),
-        remedy: "run more members on other hosts, or list it in --accept".to_owned().into(),
-        ..Finding::about_cluster(Severity::Medium, FindingKind::Untolerant)
+        remedy: "run more members on other hosts, or list it in --accept".into(),
+        ..Finding::about_cluster(Severity::Medium, FindingKind::Untolerant).saying(
+            &format!("{} has no redundancy", names.short(&database.name)),
+            "",
+            "it would stop if any one of its hosts failed",
+        )
     });
     let mut findings: Vec<Finding> = findings.collect();
 

@@ -125,11 +125,10 @@ pub(super) fn misplaced_volumes(
         false => spread.values().any(|spread| *spread == Spread::Scheduler),
     };
     let (cause, remedy) = is_open.then(|| misplacement(view, group))??;
-    Some(Finding {
-        text: format!("{cause}, and the members follow their volumes even if a level is Required"),
-        remedy: remedy.to_owned().into(),
-        ..Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed)
-    })
+    let title = format!("Quorate cannot spread {}", words::name(view.snapshot(), &group.key));
+    let impact = "the members follow their volumes, even if a level is Required";
+    let finding = Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed);
+    Some(Finding { remedy: remedy.into(), ..finding.saying(&title, &cause, impact) })
 }
 
 /// Returns a finding if the simulated placement is safe, but the manifests do not guarantee that.
@@ -148,23 +147,20 @@ pub(super) fn finding(
     let mut lucky = lucky.filter(|_| !group.is_stateless_guess());
     let is_example = remedies.snapshot.gaps.has_example_nodes;
     let level = &if is_example { lucky.last() } else { lucky.next() }?.key;
+    let name = words::name(remedies.snapshot, &group.key);
+    let finding = Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed);
     if group.gaps.contains(&Gap::Overlay) {
-        return Some(Finding {
-            text: format!("the manifests may not guarantee a safe spread: {}", Gap::Overlay),
-            remedy: render(&remedies.snapshot.gaps).into(),
-            ..Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed)
-        });
+        let title = format!("the manifests may not keep the members of {name} apart");
+        let remedy = render(&remedies.snapshot.gaps).into();
+        return Some(Finding { remedy, ..finding.saying(&title, &Gap::Overlay.to_string(), "") });
     }
     let word = words::level(level);
+    let title = format!("the manifests do not guarantee that {name} is spread over {word}s");
+    let impact = format!("if nodes fill up, one {word} can get enough members to stop {name}");
     Some(Finding {
-        text: format!(
-            "the manifests do not guarantee this spread: in a fuller cluster, one {word} can get \
-             enough members to stop the database ({})",
-            words::rule(group),
-        ),
         remedy: remedies.require_spread(group, level, spread),
         is_of_example_zones: is_example && *level == ZONE,
-        ..Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed)
+        ..finding.saying(&title, "", &impact)
     })
 }
 

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use super::manifests::distinct;
 use super::report::{Finding, FindingKind, Severity};
+use super::words;
 use crate::api::admission::AdmissionRule;
 use crate::api::decode::{BrokenWorkload, InputGaps, Renderer};
 use crate::groups::suggests_database;
-use crate::model::{Str, all_of, any_of};
+use crate::model::{Place, Str, all_of, any_of, counted};
 use crate::placement::{Gap, GroupStanding};
 use crate::snapshot::View;
 
@@ -44,20 +45,25 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
         Gap::DataLocation | Gap::NoPod(_) => Severity::Medium,
         _ => Severity::Low,
     };
-    let meaning = match gap {
-        Gap::NoPrimary => "the database may take no writes now",
-        Gap::NoOperator => "the database stops if its primary fails",
-        Gap::NoExampleNode => "the database is not judged",
-        Gap::NoPod(_) => "the database may be down, or may not be set up yet",
-        Gap::NewMembers(_) => "Quorate cannot tell how many members the database counts now",
-        Gap::ScaledToZero(_) => "the database may lack a part of its data",
-        _ => "Quorate cannot tell all failures that stop the database",
+    let name = words::name(view.snapshot(), &group.key);
+    let title = match gap {
+        Gap::NoPrimary => format!("{name} may take no writes now"),
+        Gap::NoOperator => format!("{name} has no automatic failover now"),
+        Gap::NoExampleNode => format!("{name} is not checked"),
+        Gap::NoPod(_) => format!("{name} may be down, or not set up yet"),
+        Gap::NewMembers(_) => {
+            format!("it is not known whether the new members of {name} have joined")
+        }
+        Gap::ScaledToZero(_) => format!("{name} may lack a part of its data"),
+        _ => format!("{name} may have weak points that Quorate cannot see"),
     };
-    Finding {
-        text: format!("{meaning}: {gap}"),
-        remedy: remedy(view, gap).into(),
-        ..Finding::about(group, severity, FindingKind::Incomplete)
-    }
+    let finding = Finding::about(group, severity, FindingKind::Incomplete);
+    Finding { remedy: remedy(view, gap).into(), ..finding.saying(&title, &gap.to_string(), "") }
+}
+
+fn of_input(severity: Severity, [title, cause, remedy]: [&str; 3], places: Vec<Place>) -> Finding {
+    let finding = Finding::about_cluster(severity, FindingKind::Incomplete);
+    Finding { remedy: remedy.into(), places, ..finding.saying(title, cause, "") }
 }
 
 /// Returns a finding if the user may not list some kinds of objects, because whole databases and
@@ -68,25 +74,17 @@ pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
     let kinds = view.snapshot().forbidden.iter().filter(|kind| !AdmissionRule::is_plural(kind));
     let kinds: BTreeSet<Str> = kinds.cloned().collect();
     let gap = Gap::Forbidden(kinds.clone());
-    (!kinds.is_empty()).then(|| Finding {
-        text: format!("the result is incomplete: {gap}"),
-        remedy: remedy(view, &gap).into(),
-        ..Finding::about_cluster(Severity::Low, FindingKind::Incomplete)
-    })
+    let words = ["the result is incomplete", &gap.to_string(), &remedy(view, &gap)];
+    (!kinds.is_empty()).then(|| of_input(Severity::Low, words, Vec::new()))
 }
 
 /// Returns a finding if the work limit has left `skipped` nodes without a full check for blocked
 /// drains.
 pub(super) fn of_drains(skipped: usize) -> Option<Finding> {
-    (skipped > 0).then(|| Finding {
-        text: format!(
-            "{} not checked for pods that block a drain by finding no other node, because the \
-             cluster is large",
-            if skipped == 1 { "1 node was".to_owned() } else { format!("{skipped} nodes were") }
-        ),
-        remedy: "run quorate what-if drain for a node before you drain it".to_owned().into(),
-        ..Finding::about_cluster(Severity::Low, FindingKind::Incomplete)
-    })
+    let title = format!("the drains of {} are only partly checked", counted(skipped, "node"));
+    let cause = "the cluster is too large to check whether evicted pods find other nodes";
+    let remedy = "run quorate what-if drain for a node before you drain it";
+    (skipped > 0).then(|| of_input(Severity::Low, [&title, cause, remedy], Vec::new()))
 }
 
 /// Returns findings about the parts of manifests whose pods Quorate cannot derive: custom
@@ -95,43 +93,36 @@ pub(super) fn of_manifests(view: &View<'_>) -> impl Iterator<Item = Finding> {
     let gaps = &view.snapshot().gaps;
     let InputGaps { resources, templates, broken, charts, places, .. } = gaps;
     let resources = resources.iter().map(|resource| {
-        let text = format!("{resource} is not judged, because Quorate cannot derive its pods");
+        let title = format!("{resource} is not checked");
+        let cause = "Quorate cannot tell which pods it would create";
         let places = places.get(resource).cloned().unwrap_or_default();
-        (text, "audit the cluster in which it runs".to_owned(), places)
+        of_input(Severity::Medium, [&title, cause, "audit the cluster in which it runs"], places)
     });
     let templates = templates.iter().map(|(kind, place)| {
-        let text = format!("the {kind} in {} is not judged, because it is a template", place.file);
-        (text, render(gaps), vec![place.clone()])
+        let title = format!("the {kind} in {} is not checked", place.file);
+        of_input(Severity::Medium, [&title, "it is a template", &render(gaps)], vec![place.clone()])
     });
     let broken = broken.iter().map(|BrokenWorkload { name, cause, places, .. }| {
-        let text = format!("the {name} is not judged, because it has a mistake: {cause}");
-        (text, "correct the manifest".to_owned(), places.clone())
+        let title = format!("the {name} has a mistake, and is not checked");
+        of_input(Severity::Medium, [&title, cause, "correct the manifest"], places.clone())
     });
     let mut charts = Vec::from_iter(charts);
     charts.sort_by_key(|(name, _)| !suggests_database(name));
     let charts = (!charts.is_empty()).then(|| {
         let names = all_of(charts.iter().map(|(name, _)| name), CHARTS_NAMED_MAX);
-        (
-            format!("charts and applications are not rendered, and may have databases: {names}"),
-            render(gaps),
-            distinct(charts.iter().flat_map(|(_, places)| *places).cloned()),
-        )
+        let title = format!("any databases in {names} are not checked");
+        let cause = "Quorate does not render charts and applications";
+        let places = distinct(charts.iter().flat_map(|(_, places)| *places).cloned());
+        of_input(Severity::Medium, [&title, cause, &render(gaps)], places)
     });
-    resources.chain(templates).chain(broken).chain(charts).map(|(text, remedy, places)| Finding {
-        text,
-        remedy: remedy.into(),
-        places,
-        ..Finding::about_cluster(Severity::Medium, FindingKind::Incomplete)
-    })
+    resources.chain(templates).chain(broken).chain(charts)
 }
 
 /// Returns a finding for each policy in the input files that cannot be read, wholly or in part.
 pub(super) fn of_policies(view: &View<'_>) -> impl Iterator<Item = Finding> {
-    view.snapshot().gaps.policies.iter().map(|(mistake, places)| Finding {
-        places: places.clone(),
-        text: format!("a policy cannot be read: {mistake}"),
-        remedy: "correct the policy".to_owned().into(),
-        ..Finding::about_cluster(Severity::High, FindingKind::Policy)
+    view.snapshot().gaps.policies.iter().map(|(mistake, places)| {
+        let words = ["a policy cannot be read", mistake, "correct the policy"];
+        Finding { kind: FindingKind::Policy, ..of_input(Severity::High, words, places.clone()) }
     })
 }
 
@@ -140,15 +131,13 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
         Gap::Nodes(_) => "if this is a dump, create it again with all nodes".to_owned(),
         Gap::Label { key, .. } => format!("give all nodes the label {key}"),
         Gap::CustomResource { resource, .. } => {
-            format!(
-                "if the owner exists, add {resource} to the dump, or get the right to list them"
-            )
+            format!("add {resource} to the dump, or get permission to list them")
         }
         Gap::DataLocation => "raise numberOfReplicas of the volumes in Longhorn, or use \
                               dataLocality: strict-local for new ones"
             .to_owned(),
-        Gap::Dependency(_) => "if it runs in this cluster, name it in spec.dependsOn of a policy; \
-                               another namespace needs a ClusterPlacementPolicy"
+        Gap::Dependency(_) => "if it runs in this cluster, name it in spec.dependsOn of a policy. \
+                               Another namespace needs a ClusterPlacementPolicy"
             .to_owned(),
         Gap::Copies(_) => "check the number of copies on the database, and state it with \
                            spec.rule in a PlacementPolicy"
@@ -161,12 +150,12 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
         Gap::NoPrimary => "wait for the failover. If none comes, read the logs of the members and \
                            of their operator"
             .to_owned(),
-        Gap::NoOperator | Gap::OperatorLost(_) => "bring a pod of the operator back".to_owned(),
+        Gap::NoOperator | Gap::OperatorLost(_) => "first get its operator running again".to_owned(),
         Gap::NoExampleNode => {
             "audit the rendered manifests with the cluster or its dump".to_owned()
         }
         Gap::NoPod(_) => "if it is not new, read its events and the log of its operator".to_owned(),
-        Gap::NewMembers(_) => "ask again when the new members are ready".to_owned(),
+        Gap::NewMembers(_) => "repeat the audit when the new members are ready".to_owned(),
         Gap::ScaledToZero(_) => {
             "scale it up again, or delete the StatefulSet if it is not needed".to_owned()
         }

@@ -30,7 +30,7 @@ const NAMES_MAX: usize = 5;
 pub enum Loss {
     /// A domain of a level, or all nodes with a label.
     Labelled { key: Str, value: Str },
-    /// A declared domain.
+    /// A declared domain, or else a node.
     Declared(Str),
 }
 
@@ -89,7 +89,14 @@ pub(crate) fn if_lost(
     if question.lost.is_empty() {
         return Ok(None);
     }
-    Ok(Some(outcome(question, &lost_hosts(question, domains)?, groups)))
+    let hosts = lost_hosts(question, domains)?;
+    let lost = question.lost.iter().map(|loss| match loss {
+        Loss::Declared(name) if domains.declared(name).is_none() => {
+            Loss::Labelled { key: HOST.into(), value: name.clone() }
+        }
+        other => other.clone(),
+    });
+    Ok(Some(outcome(&AuditQuestion { lost: &Vec::from_iter(lost), ..*question }, &hosts, groups)))
 }
 
 /// Returns the hosts that go down with the failures in `question.lost`.
@@ -101,15 +108,14 @@ pub(crate) fn lost_hosts(
     let mut declared = Vec::new();
     for loss in question.lost {
         match loss {
+            Loss::Declared(name) if domains.declared(name).is_some() => declared.push(name),
             Loss::Declared(name) => {
-                if domains.declared.is_empty() {
-                    return Err(LossError::Syntax(name.to_string()));
-                }
-                if domains.declared(name).is_none() {
-                    let names = domains.declared.iter().map(|domain| domain.name.clone());
-                    return Err(unknown(loss, "the name of a declared domain", names));
-                }
-                declared.push(name);
+                let nodes = question.view.nodes();
+                let node = nodes.find(name).filter(|node| nodes.present().contains(*node));
+                let known = domains.declared.iter().map(|domain| domain.name.clone());
+                let known = known.chain(nodes.present().iter().map(|it| nodes.name(it).clone()));
+                let expected = "KEY=VALUE as in zone=b, or the name of a declared domain or a node";
+                hosts.insert(node.ok_or_else(|| unknown(loss, expected, known))?);
             }
             Loss::Labelled { key, value } => {
                 hosts.union_with(&labelled(question, domains, loss, key, value)?)
@@ -133,6 +139,7 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
         assumed: BTreeMap::new(),
         can_ask: false,
         unread_charts: question.view.snapshot().gaps.charts.len(),
+        names: groups.iter().map(|group| group.key.to_string()).collect(),
     };
 
     let levels = lost.iter().map(|loss| match loss {

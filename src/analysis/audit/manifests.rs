@@ -8,7 +8,7 @@ use crate::api::ObjectMeta;
 use crate::model::Place;
 use crate::placement::{GroupStanding, ZONE, changed_by};
 use crate::snapshot::PodInfo;
-use crate::steps::without_changes;
+use crate::steps::{Step, without_changes};
 
 impl Remedies<'_> {
     /// Gives the findings about a database its places. On example nodes, it also takes out the
@@ -36,10 +36,15 @@ impl Remedies<'_> {
                 let is_zone = |domain| zones.contains(domain);
                 finding.is_of_example_zones |=
                     !finding.domains.is_empty() && finding.domains.iter().all(is_zone);
-                let steps = without_changes(&finding.remedy.steps);
+                let steps = self.printable(&finding.remedy.steps);
                 finding.remedy = std::mem::take(&mut finding.remedy).with_steps(steps);
             }
         }
+    }
+
+    /// The steps, without the commands that change anything if the nodes are examples.
+    pub(super) fn printable(&self, steps: &[Step]) -> Vec<Step> {
+        if self.snapshot.has_example_nodes() { without_changes(steps) } else { steps.to_vec() }
     }
 
     /// The places of the objects that ask for the pods of a group. Those of `edited`, which is a

@@ -76,7 +76,7 @@ pub use super::drain::{Drain, DrainReport, DrainStep, DrainedNode, MemberWait};
 use super::replay::Replay;
 use super::verdict::unknown_databases;
 use super::words;
-pub use super::words::level as level_word;
+pub use super::words::{Names, level as level_word};
 use crate::api::{Pod, PodDisruptionBudget};
 use crate::framework::Framework;
 use crate::groups::Preset;

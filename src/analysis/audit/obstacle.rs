@@ -14,7 +14,7 @@ use crate::placement::{GroupStanding, ZONE};
 use crate::plugins::node_needs::that_has;
 use crate::safety::{Blocker, can_take_data, targets_of};
 use crate::snapshot::{NodeSet, Overlay, PodInfo, View};
-use crate::steps::Step;
+use crate::steps::{Label, Step};
 
 /// The most reasons for refused nodes that a message lists.
 const REASONS_MAX: usize = 3;
@@ -120,14 +120,13 @@ impl Obstacle {
         } else {
             format!("{name} fits on no other node: {}", reasons.join(", "))
         };
-        Self { because, remedy: Step::manual(make_room(pod, view, wanted, &occupied)).into() }
+        Self { because, remedy: make_room(pod, view, wanted, &occupied).into() }
     }
 
     /// Converts the obstacle into one step of advice, whose text has both the remedy and the cause.
     pub(crate) fn into_step(self) -> Step {
-        let text =
-            format!("{}. No member can move now, because {}", self.remedy.text, self.because);
-        Step { text, ..*self.remedy }
+        self.remedy
+            .adding(Label::Cause, [format!("no member can move now, because {}", self.because)])
     }
 }
 
@@ -139,7 +138,7 @@ impl From<Blocker> for Obstacle {
 
 /// Returns advice on how to make room for the pod on the `wanted` nodes. `occupied` are the wanted
 /// nodes that refuse it only because of other pods.
-fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSet) -> String {
+fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSet) -> Step {
     let nodes = view.nodes();
     let column = view.topology(&ZONE.into());
     let zones =
@@ -148,14 +147,14 @@ fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSe
     let place =
         if zones.is_empty() { String::new() } else { format!(" in zone {}", words::any_of(zones)) };
     if wanted.is_empty() {
-        return format!("add a node in another failure domain{}", that_has(pod));
+        return Step::manual(format!("add a node in another failure domain{}", that_has(pod)));
     }
     if wanted.iter().all(|node| nodes.info(node).is_not_ready()) {
-        return format!("wait until the nodes{place} are ready again");
+        return Step::manual(format!("wait until the nodes{place} are ready again"));
     }
     if let Some(volume) = missing_volume(view, pod, wanted).filter(|_| is_pinned(view, pod, wanted))
     {
-        return volume;
+        return Step::manual(volume);
     }
 
     let is_stateless = |other: &PodInfo| {
@@ -168,19 +167,19 @@ fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSe
         .collect();
     others.sort_by_key(|other| (other.template.priority, &other.key));
 
-    let mut text = match that_has(pod) {
+    let text = match that_has(pod) {
         has if has.is_empty() => format!("add a node{place} that {} can run on", pod.key.name),
         has => format!("add a node{place}{has} and takes {}", pod.key.name),
     };
-    if occupied.is_empty() {
-        text += ", or change what keeps it off the nodes there";
-    }
-    if !others.is_empty() {
-        let names: Vec<Str> = others.iter().map(|other| other.key.to_string().into()).collect();
-        text += &format!(", or move stateless pods away: {}", words::names(&names));
-    }
-    if others.iter().any(|other| other.template.priority < pod.template.priority) {
-        text += " (Quorate preempts those with a lower priority for a new member)";
-    }
-    text
+    let names: Vec<Str> = others.iter().map(|other| other.key.to_string().into()).collect();
+    let is_lower = others.iter().any(|other| other.template.priority < pod.template.priority);
+    let note =
+        if is_lower { ". For a new member, Quorate preempts those of lower priority" } else { "" };
+    let away = (!names.is_empty()).then(|| words::names(&names));
+    Step::manual(text)
+        .adding(
+            Label::Or,
+            occupied.is_empty().then_some("change what keeps it off the nodes there"),
+        )
+        .adding(Label::Or, away.map(|names| format!("move the stateless pods {names} away{note}")))
 }

@@ -9,7 +9,7 @@ use crate::analysis::replay::Replay;
 use crate::model::Str;
 use crate::placement::{DownReason, FailureDomains, Gap, GroupStanding, Rating, Serves, Stops};
 use crate::snapshot::{Member, View};
-use crate::steps::{Command, Step};
+use crate::steps::{Command, Step, sentence};
 
 /// The voters that are down, by reason.
 type DownVoters<'a> = BTreeMap<DownReason, Vec<&'a Member>>;
@@ -36,80 +36,85 @@ pub(super) fn finding(
         return None;
     }
 
-    let have = if group.placed == 1 { "has" } else { "have" };
-    let placed =
-        is_short.then(|| format!("{} of {} members {have} a node", group.placed, group.size));
-    let facts: Vec<String> = placed
-        .into_iter()
-        .chain(down.iter().map(|(reason, members)| describe(view, *reason, members)))
-        .collect();
-    let steps: Vec<Step> = is_short
-        .then(|| find_ended(replay, group).unwrap_or_else(|| find_missing(view, group)))
-        .into_iter()
-        .chain(down.iter().map(|(reason, members)| advice(view, *reason, members)))
-        .collect();
+    let placed = is_short.then(|| match group.placed {
+        0 if group.pods.waiting.is_empty() => "none of its pods exists".to_owned(),
+        0 => "none of its members has a node".to_owned(),
+        1 => format!("only 1 of its {} members has a node", group.size),
+        placed => format!("only {placed} of its {} members have a node", group.size),
+    });
+    let facts = down.iter().map(|(reason, members)| describe(view, *reason, members));
+    let facts = Vec::from_iter(placed.into_iter().chain(facts).map(|fact| sentence(&fact)));
+    // A member that is down can be the reason why an ordered StatefulSet creates no other.
+    let missing = || find_ended(replay, group).unwrap_or_else(|| find_missing(view, group));
+    let steps = down.iter().map(|(reason, members)| advice(view, *reason, members));
+    let steps: Vec<Step> = steps.chain(is_short.then(missing)).collect();
 
-    let (severity, meaning) = consequence(group, &replay.domains);
+    let name = words::name(view.snapshot(), &group.key);
+    let (severity, title, impact) = consequence(&name, group, &replay.domains);
     let kind = if is_short { FindingKind::MembersMissing } else { FindingKind::MembersDown };
     let is_at_risk =
         |group: &GroupStanding<'_>| Stops::of(group, &replay.domains).rating() == Rating::AtRisk;
     Some(Finding {
-        text: format!("{}: {meaning}", facts.join("; ")),
         remedy: Remedy::from(steps),
         // If a member is missing, also judge the risk as if all members on nodes were healthy
         // (`placement`). Otherwise, one more crash that stops the database would set `takes_quorum`
         // to false, and a CI check would pass just when things get worse.
         takes_quorum: (!is_stopped && is_at_risk(group))
             || (is_short && group.established.is_none() && is_at_risk(placement)),
-        ..Finding::about(group, severity, kind)
+        ..Finding::about(group, severity, kind).saying(&title, &facts.join(" "), &impact)
     })
 }
 
-fn consequence(group: &GroupStanding<'_>, domains: &FailureDomains) -> (Severity, String) {
-    let (group, until) = match &group.established {
+/// Returns the severity, the title and the impact.
+fn consequence(
+    name: &str,
+    group: &GroupStanding<'_>,
+    domains: &FailureDomains,
+) -> (Severity, String, String) {
+    let (group, doubt) = match &group.established {
         Some(old) if old.size == 0 => {
-            return (Severity::Medium, "this part of the database has not started yet".to_owned());
+            return (Severity::Medium, format!("{name} has not started yet"), String::new());
         }
-        Some(old) => (&**old, "unless the new members have joined already"),
-        None => (group, "until all members are back"),
+        Some(old) => (&**old, ". That counts only the old members"),
+        None => (group, ""),
     };
     let stops = Stops::of(group, domains);
     let lost_by: Vec<Str> = stops.own().map(words::stop).collect();
-    let stop = if stops.own().all(|stop| stop.is_certain) { "stops" } else { "may stop" };
+    let would = if stops.own().all(|stop| stop.is_certain) { "would" } else { "might" };
     if group.is_down() {
-        let does = if matches!(group.serves(), Serves::Unknown(_)) { "may" } else { "does" };
-        let needed = words::needed(group);
-        (Severity::Critical, format!("the database {does} not work, because it needs {needed}"))
+        let is = if matches!(group.serves(), Serves::Unknown(_)) { "may be" } else { "is" };
+        let impact = format!("to serve, it needs {}", words::needed(group));
+        let impact = if group.placed > 0 { impact } else { String::new() };
+        (Severity::Critical, format!("{name} {is} down"), impact)
     } else if group.gaps.contains(&Gap::NoPrimary) {
-        (Severity::High, "the database needs a failover".to_owned())
+        (Severity::High, format!("{name} needs a failover"), String::new())
     } else if group.tolerance == 0 {
         // The group can lose no further member. That is critical only if the audit can name a
         // failure domain that would stop it. If it cannot, as in a cluster with one host, no other
         // placement would help.
         let severity = if lost_by.is_empty() { Severity::Medium } else { Severity::Critical };
-        (severity, format!("the database {stop} if one more is lost"))
+        (severity, format!("{name} {would} stop if it lost another member"), String::new())
     } else if lost_by.is_empty() {
         let more = words::units(group, group.tolerance);
-        (Severity::Medium, format!("{until}, the database can lose {more}"))
+        let impact = format!("it would still survive the loss of {more}{doubt}");
+        (Severity::Medium, format!("{name} is short of members"), impact)
     } else {
-        let names = words::any_of(&lost_by);
-        let rule = words::rule(group);
-        (
-            Severity::High,
-            format!("until all members are back, the database {stop} if {names} fails ({rule})"),
-        )
+        let title = format!("{name} {would} stop if {} failed now", words::any_of(&lost_by));
+        (Severity::High, title, words::rule(group))
     }
 }
 
 /// Describes members that are down, for example `pods db-0 and db-1 are not ready`.
 fn describe(view: &View<'_>, reason: DownReason, members: &[&Member]) -> String {
     let (pods, are) = if members.len() == 1 { ("pod", "is") } else { ("pods", "are") };
-    let clause = format!("{pods} {} {are} {reason}", pod_names(members));
+    let pods = format!("{pods} {} {are}", pod_names(members));
+    let nodes = node_names(view, members);
+    let is_one = members.iter().all(|member| member.node == members[0].node);
+    let (node, is) = if is_one { ("node", "is") } else { ("nodes", "are") };
     match reason {
-        DownReason::NodeNotReady | DownReason::NodeMissing => {
-            format!("{clause} ({})", node_names(view, members))
-        }
-        DownReason::Terminating | DownReason::NotReady => clause,
+        DownReason::NodeNotReady => format!("{pods} on {node} {nodes}, which {is} not ready"),
+        DownReason::NodeMissing => format!("{pods} on {node} {nodes}, which {is} missing"),
+        DownReason::Terminating | DownReason::NotReady => format!("{pods} {reason}"),
     }
 }
 
@@ -121,7 +126,7 @@ fn advice(view: &View<'_>, reason: DownReason, members: &[&Member]) -> Step {
     let first = &members[0].pod.key;
     match reason {
         DownReason::NodeNotReady => Step::inspect(
-            format!("wait for {nodes} to come back, or see what else helps"),
+            format!("wait for {nodes} to come back, or see how to recover"),
             Command::quorate("why").operand(first),
         ),
         DownReason::NodeMissing => {
@@ -148,7 +153,7 @@ fn node_names(view: &View<'_>, members: &[&Member]) -> String {
 fn find_ended(replay: &Replay<'_>, group: &GroupStanding<'_>) -> Option<Step> {
     let is_member = |pod| replay.view.memberships(pod).iter().any(|it| it.key == group.key);
     let ended = &replay.controllers.ended().iter().find(|pod| is_member(pod))?.key;
-    let text = format!("first find out why {} has ended", ended.name);
+    let text = format!("find out why {} has ended", ended.name);
     Some(Step::inspect(text, Command::quorate("why").operand(ended)))
 }
 
@@ -163,13 +168,13 @@ fn find_missing(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
         [only] => ("has", why.operand(format_args!("{namespace}/{only}"))),
         _ => ("have", why.namespace(namespace)),
     };
-    Step::inspect(format!("first find out why {} {has} no node", words::names(waiting)), command)
+    Step::inspect(format!("find out why {} {has} no node", words::names(waiting)), command)
 }
 
 fn find_uncreated(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
     if let Some(asker) = group.pods.absence.as_ref().map(|it| &it.asker) {
         return Step::inspect(
-            format!("first find out why {} {} lacks pods", asker.kind, asker.name),
+            format!("find out why {} {} lacks pods", asker.kind, asker.name),
             describe_asker(&group.key.namespace, asker),
         );
     }
@@ -182,7 +187,7 @@ fn find_uncreated(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
 
     let set = missing.name.rsplit_once('-').map_or(&*missing.name, |(set, _)| set);
     Step::inspect(
-        format!("first find out why StatefulSet {set} has not created {}", missing.name),
+        format!("find out why StatefulSet {set} has not created {}", missing.name),
         Command::kubectl("describe").namespace(&group.key.namespace).object("statefulset", set),
     )
 }

@@ -112,10 +112,6 @@ impl<'a> PendingMember<'a> {
             && group.pods.voters().all(stays)
             && self.remedies.can_resize(group, placed);
 
-        if is_safe {
-            self.remedies.resized(group, &placed.to_string(), placed)
-        } else {
-            Remedy::default()
-        }
+        if is_safe { self.remedies.resized(group, placed) } else { Remedy::default() }
     }
 }

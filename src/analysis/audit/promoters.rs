@@ -54,15 +54,14 @@ fn finding(
         true => format!("one {}", words::level(&level.key)).into(),
         false => words::domain(&level.key, &level.name(domain)),
     };
+    let word = words::level(&level.key);
+    let title = format!("the failover of {databases} would be late if {place} failed");
+    let cause = format!("all pods of the operator {name} run there");
+    let impact = format!("the failover would wait {REPLACED_AFTER} for a new operator pod");
     Some(Finding {
         places: remedies.places_of_pods(std::iter::empty(), pods),
-        text: format!(
-            "{place} has all pods of the operator {name}: if it fails, the failover of {databases} \
-             waits {REPLACED_AFTER}",
-        ),
-        remedy: format!("give the operator a second pod, in another {}", words::level(&level.key))
-            .into(),
+        remedy: format!("run a second pod of the operator, and keep it off that {word}").into(),
         domains: vec![level.name(domain)],
-        ..Finding::about_cluster(severity, FindingKind::Dependency)
+        ..Finding::about_cluster(severity, FindingKind::Dependency).saying(&title, &cause, &impact)
     })
 }

@@ -35,8 +35,8 @@ pub(super) fn keep_apart(
     let places = racks.iter().map(|(rack, names)| format!("{rack} on {}", words::names(names)));
     let places = places.collect::<Vec<_>>().join("; ");
     let mut text = format!(
-        "give each rack {word}s of its own with {field} in the {target}, where its members are \
-         then: {places}"
+        "give each rack {word}s of its own with {field} in the {target}. Its members are \
+         then placed like this: {places}"
     );
     let mut commands = Vec::new();
     if level.key == *HOST && field.ends_with(NODE_LABELS) {

@@ -76,7 +76,7 @@ impl<'a> Relocations<'a> {
         Steps {
             first: missing_volume(self.view, &member.pod, &group.eligible)
                 .filter(|_| needs_new_volume),
-            text: procedure.text(),
+            text: procedure.description().text,
             warning: None,
             commands: lines(&steps),
             awaited: lines(awaited.as_slice()),

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::field_change::{FieldChange, Operation};
 use crate::model::Str;
-use crate::steps::{self, Action, Command, Step};
+use crate::steps::{self, Action, Command, Label, Step};
 
 /// What to do about a finding.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -38,13 +38,15 @@ impl Remedy {
         self.steps.iter().map(|step| step.text.as_str()).chain(whole).zip(ends)
     }
 
-    /// Returns this remedy with the text of its first step rewritten by `reword`.
-    pub(super) fn reworded(self, reword: impl FnOnce(&str) -> String) -> Self {
-        let mut steps = self.steps.clone();
-        if let Some(step) = steps.first_mut() {
-            step.text = reword(&step.text);
-        }
-        self.with_steps(steps)
+    /// Adds whole sentences to the first step.
+    pub(super) fn adding(
+        mut self,
+        label: Label,
+        sentences: impl IntoIterator<Item = impl ToString>,
+    ) -> Self {
+        let mut steps = std::mem::take(&mut self.steps).into_iter();
+        let first = steps.next().map(|step| step.adding(label, sentences));
+        self.with_steps(first.into_iter().chain(steps).collect())
     }
 
     /// Replaces the command of the last patching step, which `self.change` describes, with a
@@ -95,6 +97,12 @@ impl From<Vec<Step>> for Remedy {
 impl From<Step> for Remedy {
     fn from(step: Step) -> Self {
         vec![step].into()
+    }
+}
+
+impl From<&str> for Remedy {
+    fn from(text: &str) -> Self {
+        Step::manual(text).into()
     }
 }
 

@@ -9,6 +9,7 @@ pub use super::remedy::Remedy;
 use super::unknown::Unknown;
 use super::words;
 use crate::analysis::drain::Drain;
+use crate::analysis::words::Names;
 use crate::groups::{Mode, Outage, Primary, Rule, Source};
 use crate::model::{Place, Str};
 use crate::placement::risk::{Risk, together};
@@ -17,6 +18,7 @@ use crate::placement::{
     PrimarySpread, Unit, UnitKind,
 };
 use crate::snapshot::{NodeIndex, SizeSource, View};
+use crate::steps::sentence;
 
 /// The name and version of the report's JSON schema.
 pub(super) const SCHEMA: &str = "quorate.dev/audit/v2";
@@ -140,7 +142,13 @@ pub struct Finding {
     /// The group that the finding is about. None if it is about no single group, but for example
     /// about the whole cluster or a policy.
     pub group: Option<String>,
+    /// The title, the cause and the impact, as sentences.
     pub text: String,
+    /// What is wrong, in a clause that stands alone.
+    pub title: String,
+    /// Whole sentences, or nothing if the title says it all.
+    pub cause: String,
+    pub impact: String,
     pub remedy: Remedy,
     /// Whether the finding says that the failure of one domain costs a group its quorum.
     pub takes_quorum: bool,
@@ -330,6 +338,8 @@ pub struct IfLost {
     pub can_ask: bool,
     /// How many charts and applications only Helm, Flux or Argo CD can render.
     pub unread_charts: usize,
+    #[serde(skip)]
+    pub names: Names,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -364,6 +374,9 @@ impl Finding {
             kind,
             group: None,
             text: String::new(),
+            title: String::new(),
+            cause: String::new(),
+            impact: String::new(),
             remedy: Remedy::default(),
             takes_quorum: false,
             domains: Vec::new(),
@@ -371,6 +384,12 @@ impl Finding {
             changed_by: Vec::new(),
             is_of_example_zones: false,
         }
+    }
+
+    pub(super) fn saying(self, title: &str, cause: &str, impact: &str) -> Self {
+        let [first, cause, impact] = [title, cause, impact].map(sentence);
+        let all = [&*first, &cause, &impact].into_iter().filter(|part| !part.is_empty());
+        Self { text: Vec::from_iter(all).join(" "), title: title.to_owned(), cause, impact, ..self }
     }
 }
 

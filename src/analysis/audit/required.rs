@@ -21,6 +21,7 @@ use crate::placement::{FailureDomains, GroupStanding, HOST, Topology, UnitKind, 
 use crate::plugins::growth::zone_of;
 use crate::safety::groups_of;
 use crate::snapshot::{Member, PodInfo};
+use crate::steps::Label;
 
 /// The most objects that the advice names if several need the same change.
 const PLACES_SHOWN_MAX: usize = 3;
@@ -69,9 +70,7 @@ impl Remedies<'_> {
         } else if !has_labels {
             format!("{ours}, because no label tells these pods apart").into()
         } else if let Some(rule) = self.required_rule(group, level) {
-            let more =
-                if can_be_ours && !is_example { format!(". Or {ours}") } else { String::new() };
-            rule.reworded(|text| format!("{text}{more}"))
+            rule.adding(Label::Or, (can_be_ours && !is_example).then_some(ours))
         } else {
             self.without_field(group, level, can_be_ours.then_some(ours)).into()
         };
@@ -103,13 +102,13 @@ impl Remedies<'_> {
         }
     }
 
-    /// With example nodes, prefixes the advice with a condition such as "only if your nodes have
-    /// zones", because the user's real cluster may lack that level.
+    /// With example nodes, the user's real cluster may lack the level of the advice.
     pub(super) fn if_nodes_have(&self, level: &str, remedy: Remedy) -> Remedy {
         if !self.snapshot.gaps.has_example_nodes || level == HOST {
             return remedy;
         }
-        remedy.reworded(|text| format!("only if your nodes have {}s, {text}", words::level(level)))
+        let risk = format!("do this only if your nodes have {}s", words::level(level));
+        remedy.adding(Label::Risk, [risk])
     }
 
     /// None if no known field takes a rule that is new, and that the members can meet.
@@ -124,17 +123,17 @@ impl Remedies<'_> {
             let change = entry.text(&all_of(places, PLACES_SHOWN_MAX));
             changes.extend(Some(change).filter(|change| !changes.contains(change)));
         }
-        let mut text = changes.join(", and ");
-        if let Some(domains) = entries.iter().filter_map(|entry| entry.domains).max() {
-            let needed = words::levels(level, u32::try_from(domains).unwrap_or(u32::MAX));
-            text += &format!(". This needs {needed}: with fewer, members stay pending");
-        } else if entries.iter().any(|it| self.constraints(it.member, level).next().is_some()) {
-            // The new constraint has to replace the old one, because the API server refuses two
-            // with the same topology key and `whenUnsatisfiable`.
-            text += &format!(", in place of the constraint for {level} that is there");
-        }
+        let domains = entries.iter().filter_map(|entry| entry.domains).max();
+        let needed = domains.map(|it| words::levels(level, u32::try_from(it).unwrap_or(u32::MAX)));
+        let risk = needed.map(|needed| format!("with fewer than {needed}, members stay Pending"));
+        // The API server refuses two constraints with the same key and `whenUnsatisfiable`.
+        let has_old = entries.iter().any(|it| self.constraints(it.member, level).next().is_some());
+        let old = format!("remove the constraint for {level} that is there");
+        let remedy = Remedy::from(changes.join(", and "))
+            .adding(Label::Fix, (has_old && domains.is_none()).then_some(old))
+            .adding(Label::Risk, risk);
         let field = Some(first.setting.field.clone());
-        Some(Remedy { field, resource: Some(first.place.clone()), ..text.into() })
+        Some(Remedy { field, resource: Some(first.place.clone()), ..remedy })
     }
 
     /// The entries of the kind of rule that takes the least away from the pods.

@@ -35,16 +35,16 @@ pub(super) fn finding(
     })?;
 
     let plan = Command::quorate("plan").namespace(&group.key.namespace);
+    let name = words::name(view.snapshot(), &group.key);
+    let place = words::domain(&level.key, &domain);
+    let title = format!("{name} will be at risk when all members are back");
+    let cause = format!("volumes will bring {} to {place}", words::share(group, members));
+    let impact = format!("it would then stop if {place} failed");
     Some(Finding {
-        text: format!(
-            "when all members are back at their volumes, {} has {}, and its failure stops the \
-             database",
-            words::domain(&level.key, &domain),
-            words::share(group, members),
-        ),
         remedy: Step::inspect("when all members are ready, see which moves help", plan).into(),
         domains: vec![domain],
         ..Finding::about(group, Severity::Medium, FindingKind::QuorumInDomain)
+            .saying(&title, &cause, &impact)
     })
 }
 

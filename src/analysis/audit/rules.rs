@@ -14,7 +14,7 @@ use crate::groups::{PREFERRED, PresetRemedy, REQUIRED, Setting};
 use crate::model::{PodKey, Selector, Str, compile_optional};
 use crate::placement::{GroupStanding, HOST};
 use crate::snapshot::{Group, Member, PodInfo};
-use crate::steps::{Action, Brief, Step, by_hand};
+use crate::steps::{Action, Brief, Label, Step, all_by_hand};
 
 /// The fields that the advice changes in a StatefulSet that no operator manages.
 const STATEFUL_SET_SCHEDULER: &str = "spec.template.spec.schedulerName";
@@ -71,10 +71,9 @@ impl Remedies<'_> {
         if let DeclaredSpread::SelectsNone { selector, is_hard } = &declared {
             let labels = [&member.pod.labels, &labels];
             let (mut remedy, spec) =
-                selectors::correct(self.spec(member), selector, labels, target, &chart.note(None));
+                selectors::correct(self.spec(member), selector, labels, target, chart.note(None));
             if !is_hard {
-                let note = self.only_preferred(group, level, "the required form of the rule");
-                remedy = remedy.reworded(|text| format!("{text}{note}"));
+                remedy = self.only_preferred(remedy, group, level, "its required form");
             }
             let change = (remedy, spec);
             return vec![RuleChange { is_correction: true, ..rule(change, true) }];
@@ -83,12 +82,10 @@ impl Remedies<'_> {
         if let Some(value) = self.scheduler_field(group, fields, target).filter(|_| self.has_leader)
         {
             let field = chart.field(&value, STATEFUL_SET_SCHEDULER);
-            let text = format!("set {field} to {OURS} in the {target}{}", chart.note(Some(&value)));
+            let text = format!("set {field} to {OURS} in the {target}");
             let command = command(target, fields, &field, &json!(OURS), false);
-            return vec![rule(
-                (changed(target, &field, text, command, Some(json!(OURS))), None),
-                false,
-            )];
+            let remedy = changed(target, &field, text, command, Some(json!(OURS)));
+            return vec![rule((remedy.adding(Label::Fix, chart.note(Some(&value))), None), false)];
         }
 
         let own = Setting::plain(STATEFUL_SET_SPREAD);
@@ -111,8 +108,9 @@ impl Remedies<'_> {
     /// Returns the advice to add required anti-affinity, so that no two members share a host.
     pub(super) fn own_hosts(&self, group: &GroupStanding<'_>, member: &Member) -> Remedy {
         let GroupObject { fields, ref target, chart } = self.template(group, member);
-        let note = chart.note(None);
-        let text = format!("add required anti-affinity for hosts to the {target}{note}");
+        let text = format!("add required anti-affinity for hosts to the {target}");
+        let risk = ["each member then needs a host of its own, and stays Pending without one"];
+        let whole = |it: Remedy| it.adding(Label::Fix, chart.note(None)).adding(Label::Risk, risk);
         let members = self.selector(group, member);
         let labels = &members.labels;
         // The labels may also select another pod on a member's node. The new rule would then keep
@@ -124,7 +122,7 @@ impl Remedies<'_> {
         let view = self.snapshot.view();
         let is_shared = |it: &Member| view.pods_on(it.node).filter(is_selected).count() > 1;
         if labels.is_empty() || group.pods.voters().any(is_shared) {
-            return format!("{text}, with a label that only its members have").into();
+            return whole(format!("{text}, with a label that only its members have").into());
         }
 
         let terms = json!([members.term(HOST)]);
@@ -141,12 +139,12 @@ impl Remedies<'_> {
                 changed(target, &field, text, command, Some(terms))
             }
             None => format!(
-                "{text}, or to the settings of its operator, so that the podAntiAffinity of the \
-                 pods requires {terms}"
+                "{text}, or to the settings of its operator. The podAntiAffinity of the pods has \
+                 to require {terms}"
             )
             .into(),
         };
-        self.restarting(self.for_all_templates(remedy, group, member), None, group, target)
+        self.restarting(self.for_all_templates(whole(remedy), group, member), None, group, target)
     }
 
     /// A remedy changes the template of one member. This names the other templates of its group.
@@ -163,12 +161,8 @@ impl Remedies<'_> {
         });
         let owners = others.filter_map(|other| other.pod.template.owner.as_ref());
         let owners: BTreeSet<&Str> = owners.map(|owner| &owner.name).collect();
-        match owners.is_empty() {
-            true => remedy,
-            false => remedy.reworded(|text| {
-                format!("{text}. Afterwards, do the same for the pods of {}", words::names(owners))
-            }),
-        }
+        let others = (!owners.is_empty()).then(|| words::names(owners));
+        remedy.adding(Label::Fix, others.map(|it| format!("then do the same for the pods of {it}")))
     }
 
     /// Completes a remedy that changes the pod template: records which members restart, and adds a
@@ -187,20 +181,14 @@ impl Remedies<'_> {
         // If an update strategy could restart several members at once, the change could stop the
         // database. So the command is left out, even as a hint.
         if let Some(hazard) = sets.find_map(|set| set.update().hazard()) {
-            let text = format!(
-                "first set the StatefulSet to OnDelete, because {hazard}. Then {}, and evict the \
-                 members in turn",
-                remedy.text
-            );
-            return Remedy::from(text);
+            let first = format!("first set the StatefulSet to OnDelete, because {hazard}");
+            return Remedy::from(first)
+                .adding(Label::Fix, [&remedy.text, "then evict the members in turn"]);
         }
         if target.is_stateful_set() && !self.snapshot.groups().restarts_in_turn(&set) {
-            let text = format!(
-                "{}. Its update strategy does not restart the members one at a time, so evict \
-                 them in turn under OnDelete",
-                remedy.text
-            );
-            let step = by_hand(text, &remedy.steps);
+            let step = all_by_hand(&remedy.steps)
+                .adding(Label::Risk, ["its update strategy does not restart one member at a time"])
+                .adding(Label::Fix, ["evict the members in turn under OnDelete"]);
             return remedy.with_steps(vec![step]);
         }
 
@@ -215,6 +203,7 @@ impl Remedies<'_> {
         members.extend(heirs.into_iter().flatten());
         let restarts = members.iter().map(|member| member.pod.uid.clone()).collect();
 
+        let remedy = remedy.adding(Label::Risk, ["the members restart, one at a time"]);
         let mut steps = remedy.steps.clone();
         if let Some(step) = steps.first_mut().filter(|step| !step.is_manual()) {
             step.action = Action::Patch { restarts, spec };
@@ -251,22 +240,12 @@ impl Remedies<'_> {
         let word = words::level(level);
         let value = spread.rule(level, &members, is_hard);
         let is_constraint = value[0].get("maxSkew").is_some();
-        let mut effect = format!("so that schedulers spread the members over {word}s");
-        if !members.own_keys.is_empty() {
-            effect += " (with matchLabelKeys, for each part that shares this template)";
-        }
-        if is_hard {
-            effect += ", and a member rather waits: a preferred rule is not enough here";
-            if !is_constraint {
-                return (format!("add a required rule to the {target}, {effect}").into(), None);
-            }
-        }
-        effect += &helm;
-        // The preset's value can be a hard constraint even if a soft one was asked for.
-        let is_soft = !is_hard && value[0]["whenUnsatisfiable"] != "DoNotSchedule";
-        if is_soft {
-            let form = if is_constraint { "whenUnsatisfiable: DoNotSchedule" } else { REQUIRED };
-            effect += &self.only_preferred(group, level, form);
+        let aim = format!("spread the members over {word}s");
+        let why = ["a preferred rule is not enough here"];
+        let risk = ["a member stays Pending if the rule leaves it no node"];
+        let required = |it: Remedy| it.adding(Label::Fix, why).adding(Label::Risk, risk);
+        if is_hard && !is_constraint {
+            return (required(format!("{aim}: add a required rule to the {target}").into()), None);
         }
 
         // Check for existing constraints, which a patch would replace. The custom resource is
@@ -275,36 +254,47 @@ impl Remedies<'_> {
         let has_others = declared.is_some_and(|spec| !spec.topology_spread_constraints.is_empty())
             || (member.pod.template.terms.preferred_anti_affinity.is_empty()
                 && target.has_field(self.snapshot, field));
-        let note = spread.note.as_ref().map_or_else(String::new, |note| format!(" ({note})"));
         let is_patch = !has_others && fields.is_patchable(field) && target.is_object();
-        let lead = if is_soft { ". The value is" } else { ":" };
-        let what = if is_patch { String::new() } else { format!("{lead} {value}") };
         let set = if has_others { "add an entry to" } else { "set" };
-        let text = format!("{set} {field} in the {target}{note}, {effect}{what}");
+        let shared = "with matchLabelKeys, this applies to each part that shares the template";
+        let notes = [
+            spread.note.as_ref().map(ToString::to_string),
+            (!members.own_keys.is_empty()).then(|| shared.to_owned()),
+            helm,
+            (!is_patch).then(|| format!("the value is {value}")),
+        ];
+        // The preset's value can be a hard constraint even if a soft one was asked for.
+        let is_soft = !is_hard && value[0]["whenUnsatisfiable"] != "DoNotSchedule";
 
         let all = declared.map_or_else(|| value.clone(), |spec| with_preferred(&value, spec));
         let command = command(target, fields, field, &all, has_others);
         let spec = declared.and_then(|declared| spec_patch(field, all, declared));
-        (changed(target, field, text, command, Some(value)), spec)
+        let text = format!("{aim}: {set} {field} in the {target}");
+        let remedy = changed(target, field, text, command, Some(value));
+        let remedy = if is_hard { required(remedy) } else { remedy };
+        let remedy = remedy.adding(Label::Fix, notes.into_iter().flatten());
+        let form = if is_constraint { "whenUnsatisfiable: DoNotSchedule" } else { REQUIRED };
+        (if is_soft { self.only_preferred(remedy, group, level, form) } else { remedy }, spec)
     }
 
-    /// Returns the note that a preferred rule may be ignored, with the stronger alternatives.
-    /// `hard` names the required form of the rule.
-    fn only_preferred(&self, group: &GroupStanding<'_>, level: &str, hard: &str) -> String {
+    /// Adds that a preferred rule may be ignored, and the stronger choices. `hard` names the
+    /// required form of the rule.
+    fn only_preferred(
+        &self,
+        remedy: Remedy,
+        group: &GroupStanding<'_>,
+        level: &str,
+        hard: &str,
+    ) -> Remedy {
         let word = words::level(level);
-        let install = if self.has_leader { "" } else { ", if you install Quorate" };
-        let hard = format!("{hard}, with which a member stays pending instead");
-        let stronger =
-            match self.preset(group).is_some_and(|it| it.scheduler.none || it.scheduler.only_new) {
-                true => format!("The stronger choice is {hard}"),
-                false => {
-                    format!("Two choices are stronger: {hard}, and schedulerName: {OURS}{install}")
-                }
-            };
-        format!(
-            ". This is only a preference, which gives way while a {word} is full or cordoned. \
-             {stronger}"
-        )
+        let risk = format!("this is only a preference, so members can still share a {word}");
+        let hard = format!("enforce the rule with {hard}. A member may then stay Pending");
+        let install = if self.has_leader { "" } else { "install the scheduler, and " };
+        let ours = format!("{install}set schedulerName: {OURS}");
+        let is_barred =
+            self.preset(group).is_some_and(|it| it.scheduler.none || it.scheduler.only_new);
+        let stronger = [hard].into_iter().chain((!is_barred).then_some(ours));
+        remedy.adding(Label::Risk, [risk]).adding(Label::Or, stronger)
     }
 
     /// Returns which spread or anti-affinity rule a member already has for this level. A rule whose

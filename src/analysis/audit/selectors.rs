@@ -8,7 +8,7 @@ use super::objects::{Target, changed, nested};
 use super::report::Remedy;
 use crate::api::PodSpec;
 use crate::model::{LabelSelector, Labels, Selector, Str, compile_optional};
-use crate::steps::{Action, Step};
+use crate::steps::{Action, Label, Step};
 
 /// Where a StatefulSet has the spec of its pods.
 const STATEFUL_SET_POD: &str = "spec.template.spec";
@@ -25,7 +25,7 @@ pub(super) fn correct(
     wrong: &Selector,
     [own, labels]: [&Labels; 2],
     target: &Target,
-    note: &str,
+    note: Option<String>,
 ) -> (Remedy, Option<Value>) {
     // An empty selector would match all pods of the namespace.
     let spec = spec.filter(|_| !labels.is_empty());
@@ -38,16 +38,17 @@ pub(super) fn correct(
         true => "it has no selector, so it has no effect".to_owned(),
         false => mismatch(wrong, own),
     };
-    let text = format!("correct the {rule} in the {target}{note}: {why}");
+    let text = format!("correct the {rule} in the {target}");
+    let explained = |remedy: Remedy| remedy.adding(Label::Fix, [why].into_iter().chain(note));
     let Some((field, value)) = corrected.filter(|_| target.is_stateful_set()) else {
         let hints = target.guards().into_iter().chain(target.edit()).collect();
         let step = Step::new(Action::Manual { hints }, text);
-        return (Remedy { resource: Some(target.to_string()), ..step.into() }, None);
+        return (explained(Remedy { resource: Some(target.to_string()), ..step.into() }), None);
     };
     let patch = nested(field, &value);
     let field: Str = format!("{STATEFUL_SET_POD}.{field}").into();
     let command = target.patch(&field, &value);
-    (changed(target, &field, text, command, Some(value)), Some(patch))
+    (explained(changed(target, &field, text, command, Some(value))), Some(patch))
 }
 
 /// Returns a clause that says which label the selector demands and the members lack.

@@ -15,7 +15,7 @@ use crate::moves::{Procedure, Search, crowded_members};
 use crate::placement::{GroupStanding, LevelDomains, UnitKind};
 use crate::safety::{Blocker, Crowding, Restriction, groups_of, members_are_up, restrictions};
 use crate::snapshot::Member;
-use crate::steps::{Brief, Command, Step, by_hand};
+use crate::steps::{Brief, Command, Label, Step, all_by_hand};
 
 /// A change that restarts all members becomes a manual step if any member has one of these
 /// restrictions.
@@ -112,8 +112,8 @@ impl<'s> Separation<'s, '_> {
         if is_automatic || (!is_hard && moves.iter().all(Procedure::keeps_name)) {
             return self.with_rule(steps, remedy);
         }
-        let text = format!("when all members have moved and are ready, {}", remedy.text);
-        steps.push(by_hand(text, &remedy.steps));
+        let later = "do this only when all members have moved and are ready";
+        steps.push(all_by_hand(&remedy.steps).adding(Label::Fix, [later]));
         remedy.with_steps(steps)
     }
 
@@ -126,8 +126,8 @@ impl<'s> Separation<'s, '_> {
         if let Some(risk) =
             all.find(|risk| NO_RESTARTS.contains(risk) || matches!(risk, Restriction::Admission(_)))
         {
-            let text = format!("{}. This restarts each member, and {risk}", rule.text);
-            steps.push(Step { needs_person: vec![risk.name()], ..by_hand(text, &rule.steps) });
+            let step = all_by_hand(&rule.steps).adding(Label::Risk, [risk]);
+            steps.push(Step { needs_person: vec![risk.name()], ..step });
             return rule.with_steps(steps);
         }
 

@@ -23,17 +23,15 @@ pub(super) fn too_few_hosts(group: &GroupStanding<'_>, remedies: &Remedies<'_>) 
     // Moving a member helps only if the cluster has enough hosts that the group can use.
     let (kind, remedy) = match usable_hosts < needed_hosts {
         true => (FindingKind::Infeasible, remedies.feasible(group, HOST, usable_hosts)),
-        false => (FindingKind::QuorumInDomain, "move a member to another host".to_owned().into()),
+        false => (FindingKind::QuorumInDomain, "move a member to another host".into()),
     };
+    let name = words::name(remedies.snapshot, &group.key);
+    let title = format!("{name} would stop if any one of its hosts failed");
+    let cause = format!("it needs members on {needed_hosts} hosts, and has them on {used_hosts}");
     Some(Finding {
-        text: format!(
-            "the database stops if one of its {} fails: it needs members on {} different hosts",
-            words::units(group, used_hosts),
-            needed_hosts,
-        ),
         remedy,
         takes_quorum: true,
-        ..Finding::about(group, Severity::Critical, kind)
+        ..Finding::about(group, Severity::Critical, kind).saying(&title, &cause, "")
     })
 }
 
@@ -41,12 +39,18 @@ pub(super) fn too_few_hosts(group: &GroupStanding<'_>, remedies: &Remedies<'_>) 
 /// something other than stop the database, which is obvious for a single instance.
 pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> Option<Finding> {
     let terms = &group.definition.terms;
+
     if group.units.size == 1 && terms.outage != Outage::Stops {
         let pod = &group.pods.voters().next()?.pod.key.name;
+        let title =
+            format!("{} {} if pod {pod} failed", group.key.database(), terms.outage.would());
         return Some(Finding {
-            text: format!("without {pod}, the database {}", terms.outage.clause()),
             remedy: remedies.tolerate(group),
-            ..Finding::about(group, Severity::Medium, FindingKind::SinglePoint)
+            ..Finding::about(group, Severity::Medium, FindingKind::SinglePoint).saying(
+                &title,
+                "",
+                terms.outage.end(),
+            )
         });
     }
     if group.units.size < 2 || group.units.tolerance > 0 {
@@ -58,13 +62,11 @@ pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> 
         Applies::Always => (Severity::Low, FindingKind::Untolerant),
         _ => (Severity::Medium, FindingKind::SinglePoint),
     };
+    let title = format!("{} has no redundancy", words::name(remedies.snapshot, &group.key));
+    let impact =
+        format!("it would stop if any one {} failed, in any placement", words::unit(group));
     Some(Finding {
-        text: format!(
-            "the database stops if any of its {} is lost, whatever the placement ({})",
-            words::all(group),
-            words::rule(group),
-        ),
         remedy: remedies.tolerate(group),
-        ..Finding::about(group, severity, kind)
+        ..Finding::about(group, severity, kind).saying(&title, &words::rule(group), &impact)
     })
 }

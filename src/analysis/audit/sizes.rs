@@ -10,29 +10,18 @@ use super::{basis, words};
 use crate::analysis::drain::budgets::AuditedBudget;
 use crate::api::OwnerReference;
 use crate::groups::{OwnedBudget, Rule, Setting};
+use crate::model::counted;
 use crate::placement::{GroupStanding, HOST, UnitKind};
 use crate::plugins::growth::ZONES_WANTED;
 use crate::plugins::node_needs::selected_labels;
+use crate::steps::{Command, Label, Step};
 
 /// The field for the number of members in a StatefulSet that no operator manages.
 const STATEFUL_SET_REPLICAS: &str = "spec.replicas";
 
-impl Remedies<'_> {
-    /// Appends a sentence such as "The command sets spec.members to 5" if the remedy has exactly
-    /// one command that sets one field. The text may offer several options, and the reader has to
-    /// know which one the command carries out.
-    pub(super) fn naming_command(&self, remedy: Remedy) -> Remedy {
-        let values = remedy.change.as_ref().map_or(&[][..], |change| &change.values);
-        let commands = remedy.steps.iter().flat_map(|step| &step.commands);
-        if let ([(field, value)], 1) = (values, commands.filter(|line| !line.is_guard()).count())
-            && !self.snapshot.has_example_nodes()
-        {
-            let note = format!(". The command sets {field} to {value}");
-            return remedy.reworded(|text| format!("{text}{note}"));
-        }
-        remedy
-    }
+const KARPENTER_HOSTS: &str = "also require pod anti-affinity, or Karpenter removes the new hosts";
 
+impl Remedies<'_> {
     /// Returns the advice to run at most `allowed` pods of a budget on each node, which is as many
     /// as the budget lets be down. `most` is the highest number on a node now. If all databases can
     /// lose that many at once (`is_safe`), the advice also offers to loosen the budget.
@@ -46,24 +35,15 @@ impl Remedies<'_> {
         let nodes = self.snapshot.nodes().present().len();
         let pods = budget.pods() as usize;
         let missing = pods.div_ceil(allowed.max(1)).saturating_sub(nodes);
-        let mut text = match missing {
-            0 => format!("run at most {allowed} of these pods on each node"),
-            1 => format!("add 1 node, so that each has at most {allowed} of these {pods} pods"),
-            _ => format!(
-                "add {missing} nodes, so that each has at most {allowed} of these {pods} pods"
-            ),
+        let add = (missing > 0).then(|| format!("add {}, and ", counted(missing, "node")));
+        let add = add.unwrap_or_default();
+        let text = format!("{add}run at most {allowed} of the budget's {pods} pods on each node");
+        let place = match budget.custom_owner() {
+            Some(owner) => format!("Set that in the {} {}, which owns it", owner.kind, owner.name),
+            None => "If an operator owns it, change the custom resource".to_owned(),
         };
-        if is_safe {
-            let name = &budget.object.metadata.name;
-            let place = match budget.custom_owner() {
-                Some(owner) => format!("in the {} {}, which owns it", owner.kind, owner.name),
-                None => "if an operator manages it, in the custom resource".to_owned(),
-            };
-            text += &format!(
-                ", or let PodDisruptionBudget {name} allow {most} pods to be down ({place})"
-            );
-        }
-        text.into()
+        let looser = format!("let the budget allow {most} pods to be down. {place}");
+        Remedy::from(text).adding(Label::Or, is_safe.then_some(looser))
     }
 
     /// Returns the advice for a level with too few `domains` for any safe placement: add domains,
@@ -87,57 +67,42 @@ impl Remedies<'_> {
         let spread = copies.filter(|_| is_aware).unwrap_or(size);
         let needed = spread.div_ceil(group.units.tolerance.max(1));
         let missing = needed.saturating_sub(domains);
-        let members = match group.units.kind {
-            _ if spread < size => format!("{spread} copies need"),
-            UnitKind::Voters => format!("{size} members need"),
-            UnitKind::Racks => format!("{size} racks need"),
-            // Do not say "N copies need" here, because the database may need more hosts for its
-            // coordinators than for the copies of its data.
-            UnitKind::Hosts => "the database needs".to_owned(),
-        };
-        let domains_needed = words::levels(level, needed);
-        let word = words::levels(level, missing);
-        let word = word.split_once(' ').map_or("", |(_, word)| word);
-        let more = match level {
-            HOST => format!("{missing} more {word}"),
-            _ => format!("nodes in {missing} more {word}"),
-        };
-        let nodes = format!("add {more}{} ({members} {domains_needed})", self.with_labels(group));
-        let nodes = nodes + &self.for_karpenter(group, level, needed);
+        let more = words::levels(level, missing).replacen(' ', " more ", 1);
+        let nodes = if level == HOST { "" } else { "nodes in " };
+        let labels = self.with_labels(group);
+        let nodes = Remedy::from(format!("add {nodes}{more}{labels} ({needed} in all)"))
+            .adding(Label::Fix, self.for_karpenter(group, level, needed));
         let engine = basis::engine(group).and_then(|engine| engine.awareness);
         let awareness = engine.filter(|_| !is_aware && copies.is_some_and(|it| it <= domains));
-        let nodes = match awareness {
-            Some(how) => format!(
-                "let the database keep its copies apart: {how}. If it does, set \
-                 spec.copiesApartBy: {level} in a PlacementPolicy. Otherwise, {nodes}"
-            ),
+        let remedy = match awareness {
+            Some(how) => Remedy::from(format!(
+                "let the database keep its copies apart: {how}. Once it does, set \
+                 spec.copiesApartBy: {level} in a PlacementPolicy"
+            ))
+            .adding(Label::Or, [nodes.text]),
             None => nodes,
         };
-        let sizes = self.fitting_sizes(group, domains);
-        let Some(most) = sizes.last() else { return nodes.into() };
-        let run: Vec<String> = sizes.iter().map(ToString::to_string).collect();
-        self.resized(group, &run.join(" or "), *most).reworded(|text| format!("{nodes}, or {text}"))
+        let mut sizes = self.fitting_sizes(group, domains);
+        let Some(most) = sizes.pop() else { return remedy };
+        let fewer = sizes.iter().map(|size| format!("run {size} members"));
+        self.resized(group, most).adding(Label::Or, fewer.chain([remedy.text]))
     }
 
-    /// The rule without which Karpenter would remove the new nodes again. Empty on other nodes, and
+    /// The rule without which Karpenter would remove the new nodes again. None on other nodes, and
     /// for more zones than a region is known to have: such a rule would keep members pending.
-    fn for_karpenter(&self, group: &GroupStanding<'_>, level: &str, needed: u32) -> String {
+    fn for_karpenter(&self, group: &GroupStanding<'_>, level: &str, needed: u32) -> Option<String> {
         let mut hosts = group.pods.voters().map(|one| self.snapshot.nodes().info(one.node));
         let known = self.snapshot.view().topology(&level.into()).len();
-        let rule = match level {
-            _ if !hosts.any(|node| node.is_of_karpenter()) => return String::new(),
-            HOST => "give the members required anti-affinity for hosts".to_owned(),
-            _ if needed > ZONES_WANTED && needed as usize > known => return String::new(),
-            _ => format!(
-                "once its NodePool allows {}, give the members a topology spread constraint on \
-                 {level} with whenUnsatisfiable: DoNotSchedule and minDomains: {needed}",
+        match level {
+            _ if !hosts.any(|node| node.is_of_karpenter()) => None,
+            HOST => Some(KARPENTER_HOSTS.to_owned()),
+            _ if needed > ZONES_WANTED && needed as usize > known => None,
+            _ => Some(format!(
+                "for Karpenter, first let its NodePool allow {}. Then give the members a \
+                 DoNotSchedule spread constraint on {level}, with minDomains: {needed}",
                 words::levels(level, needed),
-            ),
-        };
-        format!(
-            ". Karpenter adds a node only for a pod that fits on none, and removes it again \
-             otherwise: {rule}"
-        )
+            )),
+        }
     }
 
     /// Returns a phrase such as ` with pool=db` if all members select the same node labels. It is
@@ -168,16 +133,14 @@ impl Remedies<'_> {
     /// Returns the advice for a group that can lose no member, such as to run three members.
     pub(super) fn tolerate(&self, group: &GroupStanding<'_>) -> Remedy {
         if let Some(advice) = group.definition.terms.advice {
-            return advice.to_owned().into();
+            return advice.into();
         }
         let units = &group.units;
         let more = (units.size + 1..=units.size + 2).find(|size| group.rule.tolerance(*size) > 0);
         match more {
             Some(more) if units.kind == UnitKind::Racks => format!("declare {more} racks").into(),
-            Some(more) => self.resized(group, &more.to_string(), more),
-            None => "store more copies of the data, or let fewer of them confirm a write"
-                .to_owned()
-                .into(),
+            Some(more) => self.resized(group, more),
+            None => "store more copies of the data, or let fewer of them confirm a write".into(),
         }
     }
 
@@ -188,14 +151,15 @@ impl Remedies<'_> {
         group: Option<&GroupStanding<'_>>,
     ) -> Remedy {
         let object = budget.object;
-        if group.is_some_and(|group| group.placed < group.size) {
-            return "bring back the missing members of the database first".to_owned().into();
+        if let Some(group) = group.filter(|group| group.placed < group.size) {
+            let why = Command::quorate("why").operand(group.key.database());
+            return Step::inspect("bring back the missing members first", why).into();
         }
         if budget.is_waiting() {
-            return "wait until all its pods are healthy, or repair them".to_owned().into();
+            return "wait until all its pods are healthy, or repair them".into();
         }
         if group.is_some_and(|group| group.is_tolerant() && group.availability.lost > 0) {
-            return "first wait until all members are ready, or repair them".to_owned().into();
+            return "first wait until all members are ready, or repair them".into();
         }
         let others = budget.pods().saturating_sub(1);
         let (field, value) = if budget.is_uncountable() || budget.lacks_replicas {
@@ -211,7 +175,7 @@ impl Remedies<'_> {
             if let Some(OwnerReference { kind, name: owner, .. }) = budget.custom_owner() {
                 return format!(
                     "set {field} to {value} for the PodDisruptionBudget {name} in the {kind} \
-                     {owner}, whose operator undoes changes of the budget itself"
+                     {owner}. Its operator would undo a change of the budget itself"
                 )
                 .into();
             }
@@ -222,13 +186,12 @@ impl Remedies<'_> {
             let old = [&object.spec.min_available, &object.spec.max_unavailable];
             let has_other = old[usize::from(field == "minAvailable")].is_some();
             let remove = if has_other { format!(", and remove {other}") } else { String::new() };
-            let text =
-                format!("set {field} to {value} in the PodDisruptionBudget {name}{remove}{note}");
+            let text = format!("set {field} to {value} in the PodDisruptionBudget {name}{remove}");
             let mut remedy = changed(&target, &format!("spec.{field}").into(), text, patch, None);
             let values = [(other, Value::Null), (field, value.into())];
             let values = values.map(|(field, value)| (format!("spec.{field}").into(), value));
             remedy.change = target.change(values.into());
-            remedy
+            remedy.adding(Label::Fix, note)
         };
         let Some(group) = group else { return own() };
         let more = (group.size == 1).then(|| self.tolerate(group));
@@ -238,12 +201,8 @@ impl Remedies<'_> {
             // The preset names no operator that manages this budget, so adding members would not
             // update the budget. Advise the user to edit the budget itself.
             let Some(more) = more else { return own() };
-            return own().reworded(|text| {
-                format!(
-                    "{text}. The database is then down during a drain, unless you {}",
-                    more.text
-                )
-            });
+            let risk = "the database is then down while its node is drained";
+            return own().adding(Label::Risk, [risk]).adding(Label::Or, [more.text]);
         };
         self.relax(group, owned, more)
     }
@@ -258,19 +217,16 @@ impl Remedies<'_> {
         let setting = owned.setting.as_ref().map(|Setting { field, value, note }| {
             let value = value.as_ref().unwrap_or(&Value::Null);
             let note = note.as_ref().map_or_else(String::new, |note| format!(" ({note})"));
-            format!("set {field} to {value} in the {}{note}", self.object(group).target)
+            let cost = if group.size == 1 { "accept downtime: " } else { "" };
+            format!("{cost}set {field} to {value} in the {}{note}", self.object(group).target)
         });
         let mut parts =
             self.snapshot.groups().of_database(&group.key.namespace, &group.key.cluster);
         let has_single = parts.any(|(_, part)| part.voters().count() + part.waiting.len() == 1);
         let how = owned.how_if_single.as_ref().filter(|_| has_single).or(owned.how.as_ref());
-        let options = more.iter().map(|more| more.text.clone()).chain(setting);
-        let options: Vec<String> = options.chain(how.map(ToString::to_string)).collect();
-        match more {
-            Some(more) => self.naming_command(more.reworded(|_| options.join(", or "))),
-            None if options.is_empty() => Remedy::default(),
-            None => options.join(", or ").into(),
-        }
+        let mut options = setting.into_iter().chain(how.map(ToString::to_string));
+        let first = more.or_else(|| options.next().map(Remedy::from));
+        first.unwrap_or_default().adding(Label::Or, options)
     }
 
     /// Whether changing one field safely resizes the database to `size` members: the operator moves
@@ -287,19 +243,18 @@ impl Remedies<'_> {
             && group.serves().is_yes()
     }
 
-    /// Returns the advice to change the number of members. `sizes` lists the options for the text,
-    /// such as "3 or 5", and `size` is the number that the command sets. The advice has no command
-    /// unless `can_resize` allows that size.
-    pub(super) fn resized(&self, group: &GroupStanding<'_>, sizes: &str, size: u32) -> Remedy {
+    /// Returns the advice to change the number of members. It has no command unless `can_resize`
+    /// allows that size.
+    pub(super) fn resized(&self, group: &GroupStanding<'_>, size: u32) -> Remedy {
         let GroupObject { fields, target, chart } = self.object(group);
-        let text = format!("run {sizes} members");
+        let text = format!("run {size} members");
         if group.pods.pods().any(|pod| pod.is_of("ReplicaSet") && pod.has_claims()) {
-            let how = "that replicate, each with its own claim: the pods of a Deployment share one";
-            return format!("{text} {how}").into();
+            let how = "let them replicate, each with its own claim. A Deployment has only one";
+            return Remedy::from(text).adding(Label::Fix, [how]);
         }
         let (field, note) = match &fields.replicas {
             Some(field) => (chart.field(field, STATEFUL_SET_REPLICAS), chart.note(Some(field))),
-            None if target.is_stateful_set() => (STATEFUL_SET_REPLICAS.into(), String::new()),
+            None if target.is_stateful_set() => (STATEFUL_SET_REPLICAS.into(), None),
             None => return Remedy { resource: Some(target.to_string()), ..text.into() },
         };
         if !self.can_resize(group, size) {
@@ -308,8 +263,8 @@ impl Remedies<'_> {
                 None => format!("{field} in the {target}"),
             };
             let text = format!(
-                "{text} ({place}). Add them while all members are ready, as \
-                 the documentation of the database describes"
+                "{text}: change {place}. Wait until all members are ready, and follow the \
+                 scaling guide of the database"
             );
             return changed(&target, &field, text, None, None);
         }
@@ -325,7 +280,10 @@ impl Remedies<'_> {
         let plus = declared.filter(|size| size.field == field).map_or(0, |size| size.plus);
         let value = json!(size.saturating_sub(plus));
         let command = command(&target, fields, &field, &value, !is_alone);
-        let text = format!("{text} ({field} in the {target}){note}");
-        changed(&target, &field, text, command, is_alone.then_some(value))
+        let text = match is_alone {
+            true => format!("{text}: set {field} to {value} in the {target}"),
+            false => format!("{text}: change {field} in the {target}"),
+        };
+        changed(&target, &field, text, command, is_alone.then_some(value)).adding(Label::Fix, note)
     }
 }

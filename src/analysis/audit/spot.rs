@@ -30,21 +30,20 @@ pub(super) fn finding(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Find
 
     let nodes: BTreeSet<&Str> =
         on_spot.iter().map(|member| view.nodes().name(member.node)).collect();
+    let name = words::name(view.snapshot(), &group.key);
+    let outage = group.definition.terms.outage.would();
+    let spot = words::names(nodes.iter().copied());
+    let title = format!("{name} {outage} if the cloud took back {spot}");
+    let pods = words::names(on_spot.iter().map(|member| &member.pod.key.name));
+    let cause = format!("its members on spot nodes ({pods}) can all go at once");
     Some(Finding {
-        text: format!(
-            "the database {} without its spot nodes {}, which the cloud can take away at any time \
-             and together ({})",
-            group.definition.terms.outage.clause(),
-            words::names(nodes.iter().copied()),
-            words::rule(group),
-        ),
         remedy: format!(
-            "keep at least {} on nodes without the label {key}={value}, with a node affinity",
+            "use node affinity to keep at least {} off nodes labelled {key}={value}",
             words::units(group, group.needed()),
         )
         .into(),
         domains: nodes.into_iter().cloned().collect(),
-        ..Finding::about(group, Severity::Medium, FindingKind::Spot)
+        ..Finding::about(group, Severity::Medium, FindingKind::Spot).saying(&title, &cause, "")
     })
 }
 

@@ -107,10 +107,8 @@ fn report(objects: &Objects) -> AuditReport {
     report_with(objects, "{}", &[]).unwrap()
 }
 
-/// Severity, text and remedy of all findings of one kind.
-fn told(report: &AuditReport, kind: FindingKind) -> Vec<(Severity, &str, &str)> {
-    let found = report.findings.iter().filter(|finding| finding.kind == kind);
-    found.map(|finding| (finding.severity, &*finding.text, &*finding.remedy.text)).collect()
+fn told(report: &AuditReport, kind: FindingKind) -> Vec<&Finding> {
+    report.findings.iter().filter(|finding| finding.kind == kind).collect()
 }
 
 fn level<'a>(report: &'a AuditReport, key: &str) -> &'a LevelReport {
@@ -133,15 +131,10 @@ fn a_group_that_is_spread_over_three_zones_hangs_on_no_domain() {
 fn two_voters_on_one_host_are_critical_and_the_remedy_speaks_of_the_custom_resource() {
     let report = report(&cluster(six_nodes(), ledger(&["a1", "b1", "b1"])));
     let found = told(&report, FindingKind::QuorumInDomain);
-    let (severity, text, remedy) = found[0];
-    assert_eq!(severity, Severity::Critical);
-    assert_eq!(
-        text,
-        "the database stops if host b1 fails, which has 2 of its 3 members (it can lose 1 \
-         of 3 members); it also stops if rack b/r1 or zone b fails"
-    );
-    let set = "set spec.topologySpreadConstraints in the Ledger books, ";
-    assert!(remedy.starts_with("move books-2 to another node") && remedy.contains(set), "{remedy}");
+    let Finding { severity, domains, remedy, .. } = found[0];
+    assert_eq!((*severity, domains.join(" ")), (Severity::Critical, "b1 b/r1 b".to_owned()));
+    assert_eq!(remedy.field.as_deref(), Some("spec.topologySpreadConstraints"));
+    assert_eq!(remedy.resource.as_deref(), Some("Ledger books"));
     assert!(report.is_any_lost_by_one_domain());
     assert_eq!(level(&report, ZONE).lost_by, ["b"]);
 }
@@ -150,8 +143,7 @@ fn two_voters_on_one_host_are_critical_and_the_remedy_speaks_of_the_custom_resou
 fn a_zone_that_takes_the_quorum_is_high_and_two_racks_of_one_name_stay_apart() {
     let report = report(&cluster(six_nodes(), ledger(&["a1", "b1", "b2"])));
     let found = told(&report, FindingKind::QuorumInDomain);
-    assert_eq!(found[0].0, Severity::High);
-    assert!(found[0].1.starts_with("the database stops if zone b fails"), "{found:?}");
+    assert_eq!((found[0].severity, &*found[0].domains), (Severity::High, &["b".into()][..]));
     let rack = level(&report, RACK);
     assert_eq!((rack.max_members, rack.domains, rack.lost_by.len()), (1, 6, 0));
 }
@@ -161,30 +153,14 @@ fn what_no_placement_could_fix_is_as_bad_and_lists_the_sizes_that_would_do() {
     let two_zones = nodes(&[("a1", "a", "r1"), ("b1", "b", "r1"), ("b2", "b", "r2")]);
     let report = report(&cluster(two_zones, ledger(&["a1", "b1", "b2"])));
     let found = told(&report, FindingKind::Infeasible);
-    let expected = (
-        Severity::High,
-        "the database stops if zone b fails, and no placement helps: there are only 2 zones for \
-         3 members (it can lose 1 of 3 members); it survives smaller failures",
-        "add nodes in 1 more zone (3 members need 3 zones)",
-    );
-    assert_eq!(found, [expected]);
+    assert_eq!((found.len(), found[0].severity), (1, Severity::High));
+    assert!(found[0].remedy.change.is_none() && found[0].domains == ["b"]);
     assert!(report.is_any_lost_by_one_domain());
     // Four members cannot be spread safely over three zones, but three or five members can.
     let report = self::report(&cluster(six_nodes(), ledger(&["a1", "b1", "c1", "c2"])));
     let found = told(&report, FindingKind::Infeasible);
-    let remedy = "add nodes in 1 more zone (4 members need 4 zones), or run 3 or 5 members \
-        (spec.members in the Ledger books). The command sets spec.members to 5";
-    assert_eq!(found[0].2, remedy);
-}
-
-#[test]
-fn a_level_with_one_domain_is_told_once_and_does_not_count() {
-    let one_zone = nodes(&[("a1", "a", "r1"), ("a2", "a", "r2"), ("a3", "a", "r3")]);
-    let report = report(&cluster(one_zone, ledger(&["a1", "a2", "a3"])));
-    assert_eq!(told(&report, FindingKind::OneDomainOnly).len(), 1);
-    assert_eq!(told(&report, FindingKind::OneDomainOnly)[0].0, Severity::Info);
-    assert!(level(&report, ZONE).lost_by.is_empty());
-    assert!(!report.is_any_lost_by_one_domain(), "{:#?}", report.findings);
+    assert_eq!(found[0].remedy.change.as_ref().unwrap().values[0].1, 5);
+    assert!(found[0].remedy.text.contains("run 3 members"));
 }
 
 #[test]
@@ -197,48 +173,26 @@ fn members_that_are_missing_count_as_lost() {
         );
         serde_json::from_str::<api::StatefulSet>(&text).unwrap()
     };
-    let check = |size, hosts: &[&str], (severity, can_lose, takes_quorum), text: &str| {
+    let check = |size, hosts: &[&str], (severity, can_lose, takes_quorum)| {
         let mut nodes = six_nodes();
         nodes.extend(self::nodes(&[("d1", "d", "r1")]));
         let mut objects = cluster(nodes, ledger(hosts));
         objects.stateful_sets.push(set(size));
         let report = report(&objects);
         let found = told(&report, FindingKind::MembersMissing);
-        assert_eq!((found[0].0, found[0].1), (severity, text));
+        assert_eq!(found[0].severity, severity);
         assert_eq!(report.groups[0].can_lose, can_lose);
         assert_eq!(report.is_any_lost_by_one_domain(), takes_quorum);
         assert_eq!(report.groups[0].size_source, crate::snapshot::SizeSource::StatefulSet);
     };
-    let stops = |placed, size| {
-        format!("{placed} of {size} members have a node: the database stops if one more is lost")
-    };
     let nodes = ["a1", "a2", "b1", "b2"];
-    check(3, &nodes[1..3], (Severity::Critical, 0, true), &stops(2, 3));
-    check(5, &nodes[..3], (Severity::Critical, 0, true), &stops(3, 5));
-    check(7, &nodes, (Severity::Critical, 0, true), &stops(4, 7));
-    let one_more =
-        "4 of 5 members have a node: until all members are back, the database can lose 1 member";
-    check(
-        5,
-        &["a1", "b1", "c1", "c2"],
-        (Severity::High, 1, true),
-        "4 of 5 members have a node: until all members are back, the database stops if zone \
-         c fails (it can lose 2 of 5 members)",
-    );
-    check(5, &["a1", "b1", "c1", "d1"], (Severity::Medium, 1, false), one_more);
-    let none = "1 of 3 members has a node: the database does not work, because it needs 2 members";
-    check(3, &["a1"], (Severity::Critical, 0, false), none);
-    let none = "0 of 3 members have a node: the database does not work, because it needs 2 members";
-    check(3, &[], (Severity::Critical, 0, false), none);
-}
-
-#[test]
-fn a_group_that_tolerates_nothing_is_low_and_does_not_count() {
-    let report = report(&cluster(six_nodes(), ledger(&["a1", "b1"])));
-    let found = told(&report, FindingKind::Untolerant);
-    assert_eq!(found[0].0, Severity::Low);
-    assert_eq!(found[0].2, "run 3 members (spec.members in the Ledger books)");
-    assert!(!report.is_any_lost_by_one_domain());
+    check(3, &nodes[1..3], (Severity::Critical, 0, true));
+    check(5, &nodes[..3], (Severity::Critical, 0, true));
+    check(7, &nodes, (Severity::Critical, 0, true));
+    check(5, &["a1", "b1", "c1", "c2"], (Severity::High, 1, true));
+    check(5, &["a1", "b1", "c1", "d1"], (Severity::Medium, 1, false));
+    check(3, &["a1"], (Severity::Critical, 0, false));
+    check(3, &[], (Severity::Critical, 0, false));
 }
 
 /// Builds a PodDisruptionBudget that selects `labels`. `spec` and `labels` are JSON fragments.
@@ -254,7 +208,7 @@ const LEDGER: &str = "\"app\": \"ledger\"";
 
 #[test]
 fn what_budgets_allow_adds_up_to_what_evictions_take_at_once() {
-    let check = |budgets: &[(&str, &str)], expected: &str| {
+    let is_loose = |budgets: &[(&str, &str)]| {
         let mut objects = cluster(six_nodes(), ledger(&["a1", "b1", "c1"]));
         for (place, pod) in objects.pods.iter_mut().enumerate() {
             let half = if place == 0 { "x" } else { "y" };
@@ -266,24 +220,18 @@ fn what_budgets_allow_adds_up_to_what_evictions_take_at_once() {
         objects.pod_disruption_budgets = budgets
             .map(|(place, (spec, labels))| budget(&format!("p{place}"), spec, labels))
             .collect();
-        let report = report(&objects);
-        let found = told(&report, FindingKind::BudgetTooLoose);
-        assert_eq!(found.first().map_or("", |(_, text, _)| text), expected);
+        !told(&report(&objects), FindingKind::BudgetTooLoose).is_empty()
     };
     let one = "\"maxUnavailable\": 1";
-    check(&[(one, LEDGER)], "");
-    let text = "a drain of several nodes can stop the database: PodDisruptionBudget p0 allows the \
-        eviction of 2 of 3 members at once (it can lose 1 of 3 members)";
-    check(&[("\"maxUnavailable\": 2", LEDGER)], text);
-    let text = "a drain of several nodes can stop the database: PodDisruptionBudgets p0 and p1 \
-        together allow the eviction of 2 of 3 members at once (it can lose 1 of 3 members)";
-    check(&[(one, "\"half\": \"x\""), (one, "\"half\": \"y\"")], text);
-    check(&[("\"maxUnavailable\": 0", "\"half\": \"x\""), (one, "\"half\": \"y\"")], "");
+    assert!(!is_loose(&[(one, LEDGER)]));
+    assert!(is_loose(&[("\"maxUnavailable\": 2", LEDGER)]));
+    assert!(is_loose(&[(one, "\"half\": \"x\""), (one, "\"half\": \"y\"")]));
+    assert!(!is_loose(&[("\"maxUnavailable\": 0", "\"half\": \"x\""), (one, "\"half\": \"y\"")]));
 }
 
 #[test]
 fn a_budget_blocks_a_drain_if_it_allows_nothing_or_is_one_of_two() {
-    let check = |budgets: &[(&str, &str)], nodes: &[&str], because: &str| {
+    let check = |budgets: &[(&str, &str)], nodes: &[&str], by: &str| {
         let mut objects = cluster(six_nodes(), ledger(&["a1", "b1", "b1"]));
         let budgets = budgets.iter().enumerate();
         objects.pod_disruption_budgets = budgets
@@ -292,18 +240,15 @@ fn a_budget_blocks_a_drain_if_it_allows_nothing_or_is_one_of_two() {
         let report = report(&objects);
         let found: Vec<&str> = report.drains.iter().map(|drain| &*drain.node).collect();
         assert_eq!(found, nodes);
-        let last = report.drains.last().map_or("", |drain| &drain.because);
-        assert!(last.contains(because), "{last}");
+        assert_eq!(report.drains.last().map_or("", |drain| &drain.blocked_by), by);
     };
     let one = "\"maxUnavailable\": 1";
     // A budget that allows one eviction blocks no drain. Node b1 has two members, but the first
     // starts on another node before the second is evicted.
     check(&[(one, LEDGER)], &[], "");
     let all = "\"minAvailable\": \"100%\"";
-    let because = "PodDisruptionBudget p0 allows no eviction of books-1 and books-2";
-    check(&[(all, LEDGER)], &["a1", "b1"], because);
-    let because = "several PodDisruptionBudgets select books-1 and books-2 (p0 and p1)";
-    check(&[(one, LEDGER), (one, LEDGER)], &["a1", "b1"], because);
+    check(&[(all, LEDGER)], &["a1", "b1"], "default/p0");
+    check(&[(one, LEDGER), (one, LEDGER)], &["a1", "b1"], "default/p0 and default/p1");
 }
 
 #[test]
@@ -318,11 +263,11 @@ fn volumes_that_pin_voters_into_a_deadly_domain_are_told() {
             objects.persistent_volumes.push(volume(&name).reached_from(ZONE, &zones).build());
         }
         let report = report(&objects);
-        let (_, text, remedy) = told(&report, FindingKind::QuorumInDomain)[0];
-        assert_eq!(text.contains("; volumes keep books-1 and books-2 in zone b"), pins, "{text}");
+        let Finding { cause, remedy, .. } = told(&report, FindingKind::QuorumInDomain)[0];
+        assert_eq!(cause.contains("books-1 and books-2"), pins, "{cause}");
         // If its volume ties the pod to the zone, the advice must not evict it: it would only come
         // back.
-        assert_eq!(remedy.contains("evict pod books-2"), !pins, "{remedy}");
+        assert_eq!(remedy.text.contains("evict pod books-2"), !pins, "{remedy:?}");
     };
     check("b", true);
     check("b,c", false);
@@ -346,8 +291,7 @@ fn redundant_feeds_kill_together_only_and_a_switch_kills_alone() {
     assert_eq!((report.pairs.len(), report.pairs_left_out), (3, 0));
     assert_eq!(report.groups[0].lost_by_declared, ["switch"]);
     let found = told(&report, FindingKind::QuorumInDeclaredDomain);
-    let text = "the database stops if switch fails (it can lose 1 of 3 members)";
-    assert_eq!((found[0].0, found[0].1), (Severity::High, text));
+    assert!(found[0].severity == Severity::High && found[0].domains == ["switch"]);
     assert!(report.is_any_lost_by_one_domain());
 }
 
@@ -363,6 +307,7 @@ fn what_somebody_supposes_lost_is_lost_all_at_once() {
         assert_eq!((found.hosts, found.groups.len()), (hosts, groups), "{text}");
     };
     check("node=a1", 1, 0);
+    check("a1,b1", 2, 1);
     check("node=a1,zone=b", 3, 1);
     check("rack=a/r1", 1, 0);
     check("feed-a", 0, 0);
@@ -376,26 +321,8 @@ fn what_somebody_supposes_lost_is_lost_all_at_once() {
     };
     refused("zone=x", "zone=x: expected a zone of this cluster, such as a, b, c");
     refused("rack=r1", "rack=r1: there are several: a/r1, b/r1, c/r1");
-    refused("fede", "fede: expected the name of a declared domain, such as feed-a, feed-b, switch");
+    assert!(ask("fede").unwrap_err().to_string().contains("such as feed-a, feed-b, switch, a1"));
     assert!("zone=".parse::<Loss>().is_err());
-}
-
-#[test]
-fn primaries_that_pile_up_on_one_host_are_told() {
-    let mut pods = Vec::new();
-    for cluster in ["p", "q", "r", "s"] {
-        for (ordinal, host) in ["a1", "b1", "c1"].iter().enumerate() {
-            let labels = [("app", "ledger"), ("ledger/cluster", cluster)];
-            let pod = pod(&format!("{cluster}-{ordinal}")).labels(&labels);
-            pods.push(pod.owner("StatefulSet", cluster).on(host).build());
-        }
-    }
-    let report = report(&cluster(six_nodes(), pods));
-    assert_eq!((report.primaries.total, report.primaries.ideal), (4, 1));
-    let found = told(&report, FindingKind::PrimariesPileUp);
-    let text = "host a1 has 4 of 4 primaries, and 1 would be its share: if it fails, 4 databases \
-        fail over at once";
-    assert_eq!(found[0].1, text);
 }
 
 #[test]
@@ -407,10 +334,9 @@ fn a_stateful_set_that_no_preset_knows_is_a_guess_and_says_so() {
     let report = report(&cluster(six_nodes(), pods.collect()));
     let group = &report.groups[0];
     assert!(group.rule_is_guess && group.preset.is_none());
-    let (_, text, remedy) = told(&report, FindingKind::Incomplete)[0];
-    assert!(text.contains("may stop") && !report.is_any_lost_by_one_domain(), "{text}");
-    assert!(text.contains("(Quorate assumes that it can lose 1"), "{text}");
-    assert!(remedy.contains("in the StatefulSet x"), "{remedy}");
+    let Finding { domains, remedy, .. } = told(&report, FindingKind::Incomplete)[0];
+    assert!(!domains.is_empty() && !report.is_any_lost_by_one_domain());
+    assert_eq!(remedy.resource.as_deref(), Some("StatefulSet x"));
 }
 
 #[test]

@@ -1,7 +1,8 @@
 //! Answers `what-if drain`: simulates the drain of given nodes, with the same input as an audit.
 
-use super::AuditQuestion;
 use super::losses::LossError;
+use super::remedies::Remedies;
+use super::{AuditQuestion, blocked_nodes};
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::derived::unknown_budgets;
 use crate::analysis::drain::{Dependents, DrainReport, Drains, longhorn, runs_guard};
@@ -47,6 +48,13 @@ pub(crate) fn drain_with(
     report.may_add_node =
         report.pending() > 0 && nodes.iter().any(|node| view.nodes().info(*node).is_of_karpenter());
     report.now = Present::of(view, &standing.groups);
+    let remedies = Remedies::new(question.presets, question.pods, view.snapshot());
+    let blocked = report.nodes.iter().filter(|node| !node.blocked.is_empty());
+    let blocked = blocked.filter_map(|it| view.nodes().find(&it.node));
+    for (budget, finding) in blocked_nodes::of_nodes(&drains, blocked, &standing.groups, &remedies)
+    {
+        report.remedies.insert(budget, (finding.group, remedies.printable(&finding.remedy.steps)));
+    }
     report.unjudged = view.snapshot().gaps.left_out().collect();
     report.may_stop.extend(report.unjudged.iter().map(|name| (name.clone(), LEFT_OUT.to_owned())));
     if question.budgets.is_none() {

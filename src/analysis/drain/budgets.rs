@@ -2,7 +2,6 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::analysis::words;
 use crate::api::{self, PodDisruptionBudget};
 use crate::model::{PodKey, Str};
 use crate::snapshot::{Allowance, View};
@@ -72,8 +71,8 @@ impl<'a> BudgetIndex<'a> {
     /// `places` are the indexes of the budgets. The message names `pods`, if given.
     pub(crate) fn overlap(&self, places: &[usize], pods: Option<&str>) -> String {
         let pods = pods.unwrap_or("the same pods");
-        let names = words::names(places.iter().map(|place| &self.get(*place).object.metadata.name));
-        format!("several PodDisruptionBudgets select {pods} ({names}), which prevents any eviction")
+        let names = self.keys(places);
+        format!("PodDisruptionBudgets {names} select {pods}, and that prevents any eviction")
     }
 }
 
@@ -117,24 +116,24 @@ impl AuditedBudget<'_> {
     /// Returns the message that explains why the budget allows no eviction. It names `pods`, if
     /// given.
     pub(crate) fn refusal(&self, pods: Option<&str>) -> String {
-        let name = &self.object.metadata.name;
-        let of_pods = pods.map_or_else(String::new, |pods| format!(" of {pods}"));
-        let refusal = format!("PodDisruptionBudget {name} allows no eviction{of_pods}");
+        let pods = pods.map_or("evictions".to_owned(), |pods| format!("the eviction of {pods}"));
+        let refusal = format!("PodDisruptionBudget {} blocks {pods}", self.key());
         match self.object.status.failure() {
             Some(failure) => format!("{refusal}: {failure}"),
             None if self.object.is_stale() => {
                 format!("{refusal} until Kubernetes has processed its latest change")
             }
             None if self.is_uncountable() => {
-                format!("{refusal}: its pods have no controller with a number of replicas")
+                format!("{refusal}. Its pods have no controller with a number of replicas")
             }
             None if self.allowed_if_healthy().is_none() => {
-                format!("{refusal}: it has neither minAvailable nor maxUnavailable")
+                format!("{refusal}. It has neither minAvailable nor maxUnavailable")
             }
             None if self.is_waiting() => {
                 let healthy = self.allowance.healthy;
                 let all = self.pods();
-                format!("{refusal} while only {healthy} of {all} pods are healthy")
+                let are = if healthy == 1 { "is" } else { "are" };
+                format!("{refusal} while only {healthy} of its {all} pods {are} healthy")
             }
             None => refusal,
         }

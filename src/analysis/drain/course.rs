@@ -488,9 +488,6 @@ fn without_controller(node: &Str, pods: &[Arc<PodInfo>]) -> Option<Drain> {
     (!names.is_empty()).then(|| Drain {
         node: node.clone(),
         blocked_by: NO_CONTROLLER.to_owned(),
-        because: format!(
-            "no controller would create {} again, so kubectl drains this node only with --force",
-            words::names(&names)
-        ),
+        because: format!("no controller would create {} again", words::names(&names)),
     })
 }

@@ -11,16 +11,21 @@ use crate::api::PodDisruptionBudget;
 use crate::model::{Labels, Str};
 use crate::snapshot::volumes::VolumeInfo;
 use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::steps::{Label, Step};
 
 const COMPONENT: &str = "longhorn.io/component";
 const INSTANCE_MANAGER: &str = "instance-manager";
 
 pub(crate) const KEEPS_BUDGET: &str =
-    "Longhorn keeps its PodDisruptionBudget (assuming the default node-drain-policy)";
-pub(crate) const REMEDY: &str = "give these volumes a copy on another node (not possible with \
-    dataLocality strict-local). If the node returns with its disks, you can instead set \
-    Longhorn's node-drain-policy to allow-if-replica-is-stopped. Keep the PodDisruptionBudget: it \
-    protects the data";
+    "With its default node-drain-policy, Longhorn then blocks the drain";
+
+pub(crate) fn remedy() -> Step {
+    let policy = "if the disks will survive the maintenance, first set node-drain-policy to \
+                  allow-if-replica-is-stopped";
+    Step::manual("add a Longhorn replica on another node (not possible with strict-local)")
+        .adding(Label::Risk, ["do not delete Longhorn's PodDisruptionBudget. It protects the data"])
+        .adding(Label::Or, [policy])
+}
 
 /// What the PersistentVolumes show about the copies of Longhorn's volumes.
 #[derive(Default)]
@@ -62,7 +67,7 @@ impl<'a> LonghornCopies<'a> {
         let volumes = self.last.get(&node)?.iter().copied().filter(|volume| {
             namespace.is_none() || volume.claim.as_ref().map(|claim| &*claim.namespace) == namespace
         });
-        Some(format!("the node has the last copy of {}, so {KEEPS_BUDGET}", names(volumes)?))
+        Some(format!("the node has the last copy of {}. {KEEPS_BUDGET}", names(volumes)?))
     }
 
     /// Returns a warning that Longhorn may block the drain of `nodes` nodes. It names the volumes
@@ -71,7 +76,7 @@ impl<'a> LonghornCopies<'a> {
     pub(crate) fn warning(&self, nodes: usize) -> Option<String> {
         let volumes = self.unlocated.iter().filter(|(_, copies)| *copies <= nodes).map(|it| it.0);
         Some(format!(
-            "Longhorn blocks the drain of a node with the last copy of a volume, and it is not \
+            "Longhorn blocks the drain of a node with the last copy of a volume. It is not \
              known which nodes have the copies of {}",
             names(volumes)?
         ))

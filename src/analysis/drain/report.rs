@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::analysis::present::Present;
 use crate::model::Str;
+use crate::steps::Step;
 
 /// The result of a simulated drain. `nodes` is in the order in which the nodes are drained.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -16,6 +17,9 @@ pub struct DrainReport {
     /// The entries of `may_stop` that are there only because they are not judged.
     #[serde(skip)]
     pub(crate) unjudged: BTreeSet<String>,
+    /// For each entry of `blocked_by` that the audit has advice for: its group, and the steps.
+    #[serde(skip)]
+    pub(crate) remedies: BTreeMap<String, (Option<String>, Vec<Step>)>,
     /// The databases that would stop at some time, in any of the orders.
     pub stops: BTreeSet<String>,
     /// The databases that cannot lose any member, and so are down until the evicted member runs

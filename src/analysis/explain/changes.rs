@@ -74,7 +74,7 @@ pub(super) fn ungate(
     let gate = verdicts.iter().find(|verdict| verdict.is_gate)?;
     let proposal = proposals(question, pod, gate, &gate.nodes, replay).into_iter().next()?;
     let mut change = suggestion(question, pod, gate, proposal);
-    change.cause += ", and no node would take it now";
+    change.cause += ". No node would take the pod now";
     Some(SuggestedChange { nodes: 0, ..change })
 }
 
@@ -197,8 +197,7 @@ fn join_alternatives(found: &mut Vec<(Impact, SuggestedChange)>) {
 
     if let Some(position) = moving.filter(|_| first.command.is_none()) {
         let (_, moving) = found.remove(position);
-        let both = format!("{}, or {}", found[0].1.change, moving.change);
-        found[0].1 = moving.titled(both);
+        found[0].1 = moving.second_to(found[0].1.change.clone());
     }
 }
 
@@ -296,7 +295,7 @@ fn proposals(
         let full = full.take();
         let node = full.into_iter().find(|node| room::can_be_freed(question, pod, *node, replay));
         let there = node.and_then(|node| ask(&[node].into_iter().collect()).into_iter().next());
-        let text = "request less, or use a larger node: no pod that is in the way can move";
+        let text = "lower its requests, or use a larger node: no pod that is in the way can move";
         let better = there.unwrap_or_else(|| Advice::new(Effort::Node, text, 1).into());
         *search = better.because(search.advice.cause.clone());
     }
@@ -324,12 +323,14 @@ fn suggestion(
         Subject::NodeLabels => crowding(question, pod, nodes),
         Subject::Taints if is_of_pod => crowding(question, pod, nodes),
         _ => (relaxes("/topologySpreadConstraints") || relaxes("/affinity/podAntiAffinity"))
-            .then(|| "a single failure can then take more of these pods".to_owned()),
+            .then(|| "one failure may then take more of these pods".to_owned()),
     });
     let cause = volumes::refusal_there(question, pod, verdict).unwrap_or(cause);
 
     let change = |steps| SuggestedChange::new(&verdict.plugin, cause, steps, nodes);
-    let change = if !steps.is_empty() {
+    let change = if let [only] = steps.as_slice() {
+        change(vec![only.clone().worded(text)])
+    } else if !steps.is_empty() {
         change(steps).titled(text)
     } else if is_of_pod && command.is_none() {
         let (text, steps) = edited(question, pod, text, patch.as_ref());

@@ -14,7 +14,7 @@ use crate::model::{PodKey, Str, any_of};
 use crate::safety::OwnClaim;
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{PodInfo, View};
-use crate::steps::{Command, Step};
+use crate::steps::{Command, Label, Step};
 
 /// The most StorageClasses that a message names.
 const CLASSES_NAMED_MAX: usize = 4;
@@ -66,8 +66,7 @@ fn terminating(view: &View<'_>, claim: &ClaimInfo) -> ClaimProblem {
     let own = OwnClaim::of(view, claim).ok();
     let step = match own.and_then(|own| Some((own.guard(), own.retain()?))) {
         Some((guard, retain)) => {
-            let text =
-                "retain its volume now, so that a new claim can bind it when this one is gone";
+            let text = "retain its volume now. A new claim can then bind it when this one is gone";
             Step::patch(text, guard).with([retain])
         }
         None => Step::inspect("look at what holds the claim", describe("pvc", &claim.key)),
@@ -83,8 +82,8 @@ fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
     // Do not suggest creating an operator's claim by hand. The operator would take the empty claim
     // for one that it has already initialized.
     if question.pod.metadata.controller().is_some_and(api::OwnerReference::is_custom) {
-        let mut step = evict(question.pod, None);
-        step.text += ", so that its operator creates the pod and the claim again";
+        let effect = "its operator then creates the pod and the claim again";
+        let step = evict(question.pod, None).adding(Label::Fix, [effect]);
         return ClaimProblem { cause, step };
     }
     let classes = classes(question);

@@ -113,7 +113,7 @@ fn no_free_storage(
     last_refusal(question, pod).filter(|message| message.contains(REASON_NO_SPACE))?;
 
     let cause = format!(
-        "its scheduler reports that no node that fits has enough free storage for claim {}",
+        "its scheduler reports too little free storage for claim {} on every suitable node",
         claim.key.name
     );
     let text = format!("add or free storage of class {}, or request a smaller volume", claim.class);

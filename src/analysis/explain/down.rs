@@ -9,7 +9,7 @@ use crate::model::Str;
 use crate::placement::{DownReason, Health};
 use crate::plugins::absence::{OUT_OF_SERVICE, down_zone};
 use crate::snapshot::{PodInfo, View};
-use crate::steps::{Action, Command, Step};
+use crate::steps::{Action, Command, Label, Step};
 
 /// The plugin name under which reports show this advice, although no plugin gives it.
 const HEALTH: &str = "Health";
@@ -63,11 +63,11 @@ fn change(
         DownReason::NodeNotReady => return on_dead_node(question.view, pod, node),
         DownReason::NodeMissing => (
             format!("node {node} was deleted, or is not in the dump"),
-            "wait until Kubernetes removes the pod, so that it is created again",
+            "wait until Kubernetes replaces the pod",
         ),
         DownReason::Terminating => (
             "a deletion is in progress".to_owned(),
-            "wait until it has stopped; if it does not, look at its events and finalizers",
+            "wait until it has stopped. If it does not, look at its events and finalizers",
         ),
         DownReason::NotReady => {
             (why_not_ready(question, pod), "look at its events and the state of its containers")
@@ -207,15 +207,20 @@ fn on_dead_node(view: &View<'_>, pod: &PodInfo, node: &Str) -> SuggestedChange {
 /// person can tell whether the machine is off, or is unreachable and still writes.
 fn give_up(node: &Str, effect: &str) -> Step {
     let text = format!(
-        "only if you are sure that {node} is powered off, taint it as out-of-service, so that \
-         {effect}. This ends its pods of all namespaces. If it still runs, two pods can write to \
-         one volume. If you delete the Node instead, its volumes stay attached for 6 minutes. \
-         Remove the taint when the node is back"
+        "only if you are sure that {node} is powered off, taint it as out-of-service. Then \
+         {effect}. Remove the taint when the node is back"
     );
+    let risks = [
+        "the taint deletes the pods on that node, in all namespaces",
+        "if the node still runs, two pods can write to one volume",
+    ];
+    let other = "if it is surely off, delete the Node. Its volumes then detach in 6 minutes";
     let is_silent =
         Command::kubectl("wait").object("node", node).expect_condition("condition=Ready=Unknown");
     let taint = Command::kubectl("taint nodes")
         .operand(node)
         .operand(format!("{OUT_OF_SERVICE}=nodeshutdown:NoExecute"));
     Step::new(Action::Manual { hints: vec![is_silent, taint] }, text)
+        .adding(Label::Risk, risks)
+        .adding(Label::Or, [other])
 }

@@ -18,7 +18,7 @@ impl MissingPods {
     pub(crate) fn of(group: &GroupStanding<'_>) -> Option<Self> {
         let asker = &group.pods.absence.as_ref()?.asker;
         let text = match asker.is_custom() {
-            true => "read its status and its events, and then the log of its operator",
+            true => "read its status, its events and the log of its operator",
             false => "read its events",
         };
         Some(Self {

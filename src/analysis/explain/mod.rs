@@ -240,7 +240,7 @@ pub(crate) fn explain_with_copy(
     let mut moves = question.objects.moves.iter();
     let moving = moves.find(|one| one.pod() == info.key && one.status.phase.is_active());
     if let Some((first, object)) = unblock.first_mut().zip(moving) {
-        first.cause += &format!(" (the Move {} is in progress)", object.metadata.name);
+        first.cause += &format!(". The Move {} is in progress", object.metadata.name);
     }
 
     if let Some((first, request)) = unblock.first_mut().zip(waits::node_request(question, &info)) {

@@ -89,11 +89,12 @@ fn pods_that_keep_away(
         .filter(|_| table.present().iter().all(|node| Absence::of(table.info(node)).is_none()))
         .map(|member| member.run_only_placed())
         .filter(|fewer| !fewer.steps.is_empty());
-    let (text, steps) = match fewer {
-        Some(fewer) => (format!("{add}, or {}", fewer.text), fewer.steps),
-        None => (add.clone(), vec![Step::manual(add)]),
+    let cause = apart(view, &all)?;
+    let change = match fewer {
+        Some(fewer) => SuggestedChange::new("", cause, fewer.steps, 1).second_to(add),
+        None => SuggestedChange::new("", cause, vec![Step::manual(add)], 1),
     };
-    Some((Effort::Node, SuggestedChange::new("", apart(view, &all)?, steps, 1).titled(text)))
+    Some((Effort::Node, change))
 }
 
 /// Returns the advice for a pending member whose node selector names a host that no longer exists.
@@ -110,7 +111,8 @@ fn lost_node(
     }
 
     let cause = format!("node {host}, which the pod selects, does not exist");
-    let change = volumes::replacement(question, pod, replay, &cause, "bring the node back")?;
+    let change =
+        volumes::replacement(question, pod, replay, &cause, "bring back each missing node")?;
     Some(SuggestedChange { nodes: nodes.len(), ..change })
 }
 

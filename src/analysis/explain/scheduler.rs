@@ -34,16 +34,16 @@ pub(super) fn absent(
     }
 
     let name = &*pod.template.scheduler_name;
-    let cause = format!("no scheduler seems to run under the name {name}, its schedulerName");
+    let cause = format!("its schedulerName is {name}, and no such scheduler seems to run");
     let change = |steps| SuggestedChange::new(FIELD, cause.clone(), steps, nodes);
-    let switch = |scheduler: &str, or: &str| {
+    let switch = |scheduler: &str| {
         let text = format!("set schedulerName to {scheduler}");
         let (text, steps) = edited(question, pod, text, Some(&json!({FIELD: scheduler})));
-        change(steps).titled(format!("{or}{text}"))
+        change(steps).titled(text)
     };
 
     if name == SCHEDULER_NAME {
-        let text = "start Quorate again; this command shows what it lacks";
+        let text = "start the scheduler quorate in the cluster, or check its installation";
         let start = change(vec![Step::inspect(text, Command::quorate("check"))]);
         let without = opt_out(question, pod).or_else(|| stand_in(question, pod));
         let without = without.map(|steps| [holds::deletions(question, pod), steps].concat());
@@ -53,8 +53,8 @@ pub(super) fn absent(
     let used = question.view.snapshot().pods().map(|(pod, _)| &*pod.template.scheduler_name);
     let known: BTreeSet<&str> = used.chain([SCHEDULER_NAME, DEFAULT_SCHEDULER]).collect();
     match most_similar(name, known).filter(|meant| *meant != name) {
-        Some(meant) => vec![switch(meant, "")],
-        None => vec![switch(DEFAULT_SCHEDULER, &format!("start {name}, or "))],
+        Some(meant) => vec![switch(meant)],
+        None => vec![switch(DEFAULT_SCHEDULER).second_to(format!("start {name}"))],
     }
 }
 

@@ -51,12 +51,14 @@ impl StoppedDatabase {
             let stopped = parts.iter().find(|part| part.serves().is_no())?;
             let (short, unmet) = stopped.verdict(State::Now, &BTreeSet::new());
             let is_own = short.key.database() == database;
-            let subject = match is_own {
-                true if parts.len() == 1 => "it".to_owned(),
-                true => short.key.to_string(),
-                false => format!("it needs {}, which", short.key),
+            let because = match is_own {
+                true if parts.len() == 1 && short.size == 1 => {
+                    "its only member is not up".to_owned()
+                }
+                true if parts.len() == 1 => unmet.to_string(),
+                true => format!("{} has no quorum ({unmet})", short.key),
+                false => format!("it needs {}, which is down", short.key.database()),
             };
-            let because = format!("{subject} has no quorum ({unmet})");
             let groups = parts.iter().map(|part| part.key.to_string()).collect();
             let has_run = short.placed > 0
                 || short.pods.absence.is_some()

@@ -80,7 +80,7 @@ fn gains(question: &ExplainQuestion<'_>, own: &Attempt, next: &Attempt) -> bool 
 /// local data.
 fn removal(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Step {
     let PodKey { namespace, name } = &pod.key;
-    let text = format!("delete pod {name}, so that its controller creates a new one");
+    let text = format!("delete pod {name} to get a new one");
     let snapshot = question.view.snapshot();
     let budget =
         snapshot.pod(&pod.uid).and_then(|it| snapshot.budgets().refusing(question.view, it));
@@ -89,7 +89,7 @@ fn removal(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Step {
             format!("{text} (budget {} refuses to evict it, although it is down)", budget.name),
             Command::kubectl("delete").namespace(namespace).object("pod", name),
         ),
-        None => Step { text, ..Step::evict(&pod.key, pod.stored_uid(), None, None) },
+        None => Step::evict(&pod.key, pod.stored_uid(), None, None).worded(text),
     };
     let has_data = pod.template.mobility.has_local_data && !pod.starting && !pod.terminal;
     if !pod.running && !has_data {
@@ -108,7 +108,8 @@ fn followed_by(change: SuggestedChange, removal: &Step) -> SuggestedChange {
     }
     let steps = [change.steps, vec![removal.clone()]].concat();
     let longer = SuggestedChange::new(&change.plugin, change.cause, steps, change.nodes);
-    SuggestedChange { warning: change.warning, ..longer }.titled(change.change)
+    SuggestedChange { warning: change.warning, first_choice: change.first_choice, ..longer }
+        .titled(change.change)
 }
 
 /// Returns the advice for a pod that has ended, and whose deletion would not bring a replacement.

@@ -27,6 +27,9 @@ pub struct SuggestedChange {
     pub warning: Option<String>,
     /// Why the change is not safe now. Its commands are then left out.
     pub blocked_by: Option<String>,
+    /// A better change that has no steps. `change` names it too.
+    #[serde(skip)]
+    pub first_choice: Option<String>,
 }
 
 impl SuggestedChange {
@@ -40,12 +43,17 @@ impl SuggestedChange {
             steps,
             warning: None,
             blocked_by: None,
+            first_choice: None,
         }
     }
 
     /// Replaces the text that summarizes this change with `change`. The steps stay the same.
     pub(super) fn titled(self, change: String) -> Self {
         Self { change, ..self }
+    }
+
+    pub(super) fn second_to(self, first: String) -> Self {
+        Self { change: format!("{first}, or {}", self.change), first_choice: Some(first), ..self }
     }
 
     /// Whether this change restarts running pods.
@@ -66,7 +74,7 @@ impl SuggestedChange {
 
         let what = if self.restarts_pods() { "a restart of the other pods" } else { "that" };
         Self {
-            change: format!("{}; but {what} is not safe now, because {blocker}", self.change),
+            change: format!("{}. But {what} is not safe now, because {blocker}", self.change),
             command: None,
             steps: Vec::new(),
             warning: None,
@@ -82,6 +90,7 @@ impl SuggestedChange {
         if let Some(revert) = self.steps.iter().find_map(|step| step.revert.as_ref()) {
             self.change = format!("{}. {revert}", self.change);
             self.steps = vec![Step::manual(&self.change)];
+            self.first_choice = None;
             self.command = None;
         }
         if question.objects.gaps.has_example_nodes {

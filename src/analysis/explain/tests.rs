@@ -173,7 +173,7 @@ fn a_gate_comes_before_a_lack_of_room() {
     let report = explain_on(&[server("a", "z1").build()], &[], &gated);
     let advice = "remove the scheduling gate data, if no controller does it";
     assert_eq!(changes(&report), [(advice, 0)]);
-    assert!(report.unblock[0].cause.ends_with("no node would take it now"));
+    assert!(report.unblock[0].cause.contains("No node"));
 }
 
 #[test]

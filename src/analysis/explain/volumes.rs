@@ -16,7 +16,7 @@ use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::node_needs::that_has;
 use crate::safety::{Blocker, WITHOUT_SOURCE, groups_of, host_without_label, is_lost};
 use crate::snapshot::{NodeInfo, NodeSet, PodInfo, View};
-use crate::steps::{Step, by_hand};
+use crate::steps::{Label, Step, by_hand};
 
 /// Creates a suggested change under the name of the plugin that checks volumes.
 pub(super) fn change(
@@ -51,7 +51,7 @@ pub(super) fn unavailable(
         }
         None if volume.level() == NODE || is_lost(view, pod) => {
             let cause = format!("{there}, which no longer exists");
-            let lost = lost(question, pod, replay, cause, "bring the node back");
+            let lost = lost(question, pod, replay, cause, "bring back each missing node");
             return Some(SuggestedChange { nodes: fits_without_claims(question, pod), ..lost });
         }
         None => {
@@ -70,15 +70,16 @@ pub(super) fn unavailable(
 /// because only that host has the data.
 fn await_host(outage: Outage, pod: &PodInfo) -> Step {
     let outage = Outage { zone: None, ..outage };
-    let mut step = outage.step(pod);
+    let step = outage.step(pod);
     match outage.absence {
-        Absence::Starting => {}
-        Absence::Down => step.text += "; if it is lost for good, delete the Node and ask again",
+        Absence::Starting => step,
+        Absence::Down => {
+            step.adding(Label::Or, ["if it is lost for good, delete the Node and ask again"])
+        }
         Absence::Leaving => {
-            step.text = format!("keep node {}, because the data is on its disk", outage.node);
+            step.worded(format!("keep node {}, because the data is on its disk", outage.node))
         }
     }
-    step
 }
 
 /// Returns the advice for a pod whose volume is gone. `restore` says how to get the volume back.
@@ -225,14 +226,15 @@ pub(super) fn replacement(
     Some(match member.replacement(replay) {
         Ok(steps) => change(question, cause.to_owned(), steps),
         Err(blocker) => {
-            let mut text = format!("{instead}. Do not replace the volume, because {blocker}");
-            if matches!(
+            let can_yield = matches!(
                 blocker,
                 Blocker::Reverted { .. } | Blocker::Paused(_) | Blocker::SmallerClaim { .. }
-            ) {
-                text += &format!(". To replace it, first {}", blocker.remedy().text);
-            }
-            let change = change(question, cause.to_owned(), vec![Step::manual(text)]);
+            );
+            let other = can_yield.then(|| format!("{}, and ask again", blocker.remedy().text));
+            let step = Step::manual(instead)
+                .adding(Label::Risk, [format!("do not replace the volume, because {blocker}")])
+                .adding(Label::Or, other);
+            let change = change(question, cause.to_owned(), vec![step]);
             SuggestedChange { blocked_by: Some(blocker.to_string()), ..change }
         }
     })
@@ -262,7 +264,8 @@ pub(super) fn refusal_there(
                 return None;
             }
             let keys = all_of(spread_keys(pod), PODS_NAMED_MAX);
-            let cause = format!("{there}, where its spread over {keys} allows no more pods");
+            let cause =
+                format!("{there}. The spread constraint over {keys} allows no more pods there");
             spread_keys(pod).next().map(|_| cause)
         }
         // Skip nodes that are not ready or cordoned, because other advice explains their taints.

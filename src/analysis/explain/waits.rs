@@ -30,9 +30,10 @@ pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sugg
     };
 
     let cause = format!(
-        "Quorate waits until {} ({} left) for {}, which is safer for its database than node {}",
-        wait.record.until,
+        "Quorate is holding the pod for another {}, until {}. It waits for {}, which is safer \
+         for the database than node {}",
         in_words(waiting.seconds_left(&wait)),
+        wait.record.until,
         wait.room.describe(pod, view),
         view.nodes().name(node),
     );
@@ -68,7 +69,7 @@ pub(super) fn of_victims(
          {node} soon"
     );
     let text =
-        format!("wait until its scheduler has evicted {them}; if it does not, look at the events");
+        format!("wait until its scheduler has evicted {them}. If it does not, look at the events");
     let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
     SuggestedChange::new(PREEMPTION, cause, steps, 1)
 }

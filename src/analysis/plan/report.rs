@@ -16,7 +16,7 @@ use crate::model::Str;
 use crate::moves::{self, Remainder, RoleChange};
 use crate::placement::{FailureDomains, GroupStanding, Stops};
 use crate::snapshot::{Member, View};
-use crate::steps::{self, Step};
+use crate::steps::{self, Label, Step};
 
 /// The name of this JSON schema.
 const SCHEMA: &str = "quorate.dev/plan/v1";
@@ -100,6 +100,9 @@ pub struct Remaining {
     /// The domains whose failure stops the database. Empty if it is down already.
     pub domains: Vec<Str>,
     pub because: String,
+    /// What `because` is the text of, unless it says why no member can move.
+    #[serde(skip)]
+    pub finding: Option<Finding>,
     /// What helps, if it is known.
     pub remedy: String,
     pub commands: Vec<String>,
@@ -179,7 +182,7 @@ impl Move {
             pinned: false,
             unknown_volumes: false,
             cordoned: Vec::new(),
-            text: change.text(),
+            text: change.description().text,
             commands: steps::lines(&steps),
             steps,
             waits: false,
@@ -295,9 +298,8 @@ impl PlanWriter<'_, '_> {
                 procedure.advice()
             }
             Some(Err(blocker)) => {
-                let step = Obstacle::from(blocker).into_step();
-                let brief = procedure.brief(Some(&format!("first {}", step.text)));
-                vec![step.briefly(brief)]
+                let again = format!("then plan again to move {}", member.pod.key.name);
+                vec![Obstacle::from(blocker).into_step().adding(Label::Fix, [again])]
             }
             None => vec![procedure.deferred()],
         };
@@ -317,7 +319,7 @@ impl PlanWriter<'_, '_> {
             pinned: planned.new_volumes,
             unknown_volumes: procedure.has_unknown_volumes(),
             cordoned: planned.closed.clone(),
-            text: procedure.text(),
+            text: procedure.description().text,
             commands: steps::lines(&steps),
             waits: !steps.iter().any(Step::is_manual),
             steps,
@@ -370,8 +372,7 @@ fn remaining(
 ) -> Remaining {
     let (because, steps) = match (blocked, finding) {
         (Some(Obstacle { because, remedy }), _) => {
-            let text = format!("{}. Then run quorate plan again", remedy.text);
-            (because.clone(), vec![Step { text, ..Step::clone(remedy) }])
+            (because.clone(), vec![remedy.clone().adding(Label::Fix, ["then plan again"])])
         }
         (None, Some(finding)) => (finding.text.clone(), finding.remedy.steps.clone()),
         (None, None) => Default::default(),
@@ -380,6 +381,7 @@ fn remaining(
         database: group.key.to_string(),
         domains: stopping_names(group, domains),
         because,
+        finding: finding.filter(|_| blocked.is_none()).cloned(),
         remedy: steps::summary(&steps),
         commands: steps::lines(&steps),
         steps,

@@ -146,7 +146,7 @@ fn what_cannot_be_repaired_has_a_reason() {
         assert!(only.because.contains(because), "{}", only.because);
         assert!(only.remedy.contains(remedy), "{}", only.remedy);
     };
-    check(&["a1", "a2", "b1"], &["a1", "a2", "b1"], "no placement helps", "in 1 more zone");
+    check(&["a1", "a2", "b1"], &["a1", "a2", "b1"], "only 2 zones", "in 1 more zone");
 }
 
 #[test]
@@ -194,7 +194,7 @@ fn a_volume_that_stays_behind_is_replaced() {
     let plan = plan_for(&objects);
     assert_eq!(moves(&plan), ["zk-2 b1 c1"]);
     assert!(plan.moves[0].pinned);
-    assert!(plan.moves[0].text.starts_with("give zk-2 a new volume elsewhere"), "{:?}", plan.moves);
+    assert!(plan.moves[0].text.starts_with("give zk-2 a new volume"), "{:?}", plan.moves);
 }
 
 #[test]

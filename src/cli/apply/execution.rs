@@ -166,7 +166,7 @@ impl<'a> Execution<'a> {
                 self.await_return()
             }
             Action::Manual { .. } if running.roles.is_some() => self.await_roles(),
-            Action::Manual { .. } => bail!("a person has to take this step"),
+            Action::Manual { .. } => bail!("you have to take this step by hand"),
             _ => self.run_commands(&step.commands),
         }
     }

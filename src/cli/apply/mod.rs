@@ -23,10 +23,10 @@ use crate::api::answer::Answer;
 use crate::framework::Registry;
 use crate::model::all_of;
 use crate::moves::Remainder;
-use crate::report::sentence;
 use crate::safety::Restriction;
 use crate::snapshot::PodInfo;
 use crate::steps::Step;
+use crate::steps::sentence;
 
 /// The number of pods or databases that a message names.
 const NAMES_SHOWN_MAX: usize = 5;
@@ -115,7 +115,7 @@ fn apply(live: &Live<'_>, shown: &Plan, yes: bool) -> anyhow::Result<bool> {
             Task::LeaveToPerson => {
                 let Move { database, pod, partner, .. } = &planned;
                 let verb = if partner.is_some() { "swap" } else { "move" };
-                begin(&format!("Skipping {database}: a person has to {verb} {pod}."));
+                begin(&format!("Skipping {database}: you have to {verb} {pod} by hand."));
                 (false, false)
             }
             Task::Finish(remainder) => {

@@ -40,7 +40,7 @@ fn closed_nodes(objects: &Objects) -> Option<AdvisedCheck> {
 
     let text = format!("a move keeps new pods off {}", all_of(&names, NAMES_SHOWN_MAX));
     let [_, open] = Step::taint(&names);
-    let step = Step { text: "unless a move is running, remove the taint".to_owned(), ..open };
+    let step = open.worded("unless a move is running, remove the taint");
     Some(AdvisedCheck::problem("closed nodes", text, step))
 }
 

@@ -94,7 +94,7 @@ impl ManifestArgs {
                 warn(format_args!("there is no kubeconfig, so the pods go to three example zones"));
             }
             (false, true) => warn(format_args!(
-                "the pods go to three example zones. To place them on your cluster, use --manifests"
+                "simulating three example zones (--manifests FILE would use your real nodes)"
             )),
         }
     }

@@ -20,7 +20,7 @@ pub fn text(report: &SimulationReport) -> String {
     }
     let mut text = format!("\nThe databases at the end:\n\n{}\n", placers_table(rows).trim_fmt());
     if report.summary.fragile > 0 {
-        text += "The table leaves out the databases that can lose no member.\n";
+        text += "The table leaves out the databases without redundancy.\n";
     }
     let groups: BTreeSet<&Str> =
         rows.iter().flat_map(|row| row.databases.lost.iter().map(|lost| &lost.group)).collect();
@@ -65,7 +65,7 @@ fn placers_table(rows: &[StrategyResult]) -> Table {
 fn groups_table(rows: &[StrategyResult], groups: &BTreeSet<&Str>) -> Table {
     let names = rows.iter().map(|row| plain(&row.name)).collect::<Vec<_>>();
     let header: Vec<&str> =
-        std::iter::once("stops without").chain(names.iter().map(String::as_str)).collect();
+        std::iter::once("weak points").chain(names.iter().map(String::as_str)).collect();
     let mut table = new_table(&header, 0..0);
     for group in groups.iter().take(GROUPS_SHOWN_MAX) {
         let cells = rows.iter().map(|row| {

@@ -16,7 +16,7 @@ use crate::cli::terminal::screen;
 use crate::cli::{Format, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
 use crate::model::Str;
-use crate::placement::{ClusterStanding, FailureDomains, HOST};
+use crate::placement::{ClusterStanding, FailureDomains};
 use crate::report::capacity::nodes_after_loss_text;
 use crate::report::{loss_text, recovery_text};
 use crate::sim::capacity::{LostNodes, NodesAfterLoss, Planner};
@@ -28,8 +28,8 @@ const QUICK_PODS_MAX: usize = 300;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct LoseArgs {
-    /// node=NAME, rack=ZONE/RACK, zone=NAME, region=NAME, any node label KEY=VALUE, or the name of
-    /// a declared domain.
+    /// The name of a node or of a declared domain, rack=ZONE/RACK, zone=NAME, region=NAME, or any
+    /// node label KEY=VALUE.
     #[arg(required = true, value_delimiter = ',', value_name = "WHAT")]
     lost: Vec<String>,
     #[command(flatten)]
@@ -78,7 +78,13 @@ pub(super) fn run(args: &LoseArgs, registry: &Registry) -> anyhow::Result<ExitCo
     let Consequences { if_lost, members, unknown, hosts } = consequences(args, cluster, lost)?;
     let Some(if_lost) = &if_lost else { return Ok(ExitCode::SUCCESS) };
     if matches!(args.output, Format::Text) {
-        print(&loss_text(if_lost, scope.namespace.as_deref(), is_real, &screen()))?;
+        print(&loss_text(
+            if_lost,
+            scope.namespace.as_deref(),
+            is_real,
+            &scope.invocation(),
+            &screen(),
+        ))?;
         print(&recovery_text(&members, &screen()))?;
     }
 
@@ -88,10 +94,10 @@ pub(super) fn run(args: &LoseArgs, registry: &Registry) -> anyhow::Result<ExitCo
             .filter(|member| outcomes.contains(&member.next.outcome) && !member.next.is_held_back);
         found.map(|member| member.pod.clone()).collect()
     };
-    let is_host = |loss: &Loss| matches!(loss, Loss::Labelled { key, .. } if key == HOST);
+
     let loss = LostNodes {
         nodes: hosts,
-        is_of_hosts: lost.iter().all(is_host),
+        is_of_hosts: if_lost.lost.iter().all(|lost| lost.starts_with("host=")),
         tied: with(&[Recovery::Tied]),
         left_out: with(&[Recovery::Unknown, Recovery::NotReplaced]),
     };

@@ -59,11 +59,11 @@ pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
     });
     let hint = report.open_losses().next().map(|loss| match fail_on.contains(&DrainGate::LostData) {
         true => format!(
-            "To accept a loss of data, put a line such as \"{LOST_DATA}{}: REASON\" into the file \
-             of --accept.",
+            "To accept a loss of data, add the key {LOST_DATA}{} to the file of --accept, with a \
+             reason as its value.",
             loss.object
         ),
-        false => "To fail if data would be lost, add --fail-on lost-data.".to_owned(),
+        false => "To get exit code 1 if data would be lost, add --fail-on lost-data.".to_owned(),
     });
     let invocation = &scope.invocation();
     let text =

@@ -233,25 +233,12 @@ fn server(name: &str, role: Option<&str>) -> Arc<PodInfo> {
     info(pod(name).labels(&labels).owner("StatefulSet", set))
 }
 
-const SERVERS: &str = "
-name: db
-title: Database
-parts:
-- name: servers
-  match: {matchLabels: {app: db}}
-  cluster: app
-  role: {key: role, primary: [primary]}
-  initialPrimary: ordinal0
-  rule: majority
-  why: raft
-scheduler: {field: spec.schedulerName}
-defaultPlacement: none
-verified: {by: source, release: v1}
-";
+const PART: &str = "name: servers, cluster: app, role: {key: role, primary: [primary]}, \
+    initialPrimary: ordinal0, rule: majority, why: raft";
 
 fn servers() -> Snapshot {
     let mut snapshot = Snapshot::default();
-    let preset = Preset::parse("db", SERVERS).unwrap();
+    let preset = crate::testing::preset(PART);
     snapshot.set_catalogue(Some(Catalogue::new(&[preset]).unwrap()));
     snapshot
 }

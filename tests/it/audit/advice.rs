@@ -75,14 +75,15 @@ fn check(name: &str) {
 
     let advice = follow(&mut objects).join(" ");
     assert!(is_guaranteed(&objects, HOST), "{name}: {advice}");
-    let needed = advice.split_once("This needs ").map(|(_, rest)| rest.split(' ').next().unwrap());
+    let needed =
+        advice.split_once("With fewer than ").map(|(_, rest)| rest.split(' ').next().unwrap());
     let needed = needed.map(|count| count.parse::<usize>().unwrap());
     assert!(fit_on_hosts(&objects, needed.unwrap_or(3)), "{name}: {advice}");
     assert!(needed.is_none_or(|count| !fit_on_hosts(&objects, count - 1)), "{name}: {advice}");
 
     let advice = follow(&mut objects);
     assert!(is_guaranteed(&objects, ZONE), "{name}: {advice:?}");
-    assert!(advice.iter().all(|it| it.starts_with("only if your nodes have zones")), "{advice:?}");
+    assert!(advice.iter().all(|it| it.contains("only if your nodes have zones")), "{advice:?}");
 
     let input = ["--manifests", &saved_list(&objects), "--example-zones"];
     objects.push(policy("default/db", &input).unwrap());
@@ -110,7 +111,7 @@ fn hosts_come_first_with_the_field_of_the_operator() {
     on_example_zones("audit", &manifests("postgres-pair"))
         .says("one host can get enough members")
         .says("set spec.affinity.podAntiAffinityType: required in the Cluster db")
-        .says("This needs 2 hosts")
+        .says("2 hosts")
         .omits(ZONE);
     on_example_zones("audit", &manifests("xtradb"))
         .says("antiAffinityTopologyKey: kubernetes.io/hostname");
@@ -141,6 +142,6 @@ fn a_risk_in_example_zones_has_its_condition_and_hides_no_risk_of_hosts() {
         "labelSelector": {"matchLabels": pod["metadata"]["labels"]},
     }]);
     let answer = on_example_zones("audit", &objects);
-    answer.says("members), if your nodes have zones");
+    answer.says("if your nodes have zones");
     answer.says("one host can get enough members");
 }

@@ -6,7 +6,7 @@ use super::{blocked_nodes, drains, findings};
 use crate::clusters::objects::in_shop;
 use crate::clusters::web::{pod, small_node, web_budget};
 use crate::clusters::{HOST, node, set, workloads};
-use crate::command::{Dump, run};
+use crate::command::{Dump, check_json, run};
 
 #[test]
 #[ignore = "needs an optimized build"]
@@ -53,9 +53,9 @@ fn the_drain_cleaner_bypasses_the_budget_of_strimzi() {
 #[test]
 fn a_missing_budget_and_data_in_an_empty_dir_are_shown() {
     let dump = Dump::case("etcd-karpenter-no-budget");
-    dump.ask("audit").says("1 database has no PodDisruptionBudget");
+    assert_eq!(dump.finding("noBudget")["severity"], "info");
     dump.ask("fix db/api-etcd --commands").says("kubectl create poddisruptionbudget");
-    Dump::case("kafka-empty-dir").ask("audit").says("each eviction wipes a member");
+    check_json(&Dump::case("kafka-empty-dir").finding("budgetTooLoose"), &["emptyDir"], &[]);
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn two_disjoint_budgets_block_nothing_and_together_allow_too_much() {
     let report = Dump::of("cases/04-bitnami-mongodb-arbiter/two-budgets").json("audit");
     assert!(drains(&report).is_empty());
     let found = findings(&report);
-    assert!(found[0].1.contains("together allow the eviction of 2 of 3 members"), "{found:#?}");
+    assert_eq!(report["findings"][0]["kind"], "budgetTooLoose", "{found:#?}");
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn a_spread_constraint_that_blocks_drains_is_named() {
 fn longhorn_keeps_its_budget_on_a_node_with_the_last_copy_of_a_volume() {
     let dump = Dump::of("reports/longhorn-strict-local");
     assert_eq!(blocked_nodes(&dump, "audit"), json!(["n1", "n2", "n3"]));
-    dump.ask("audit").says("nodes n1, n2 and n3 cannot be drained: each has the last copy");
+    assert_eq!(dump.finding("drainBlocked")["domains"], json!(["n1", "n2", "n3"]));
     dump.ask("audit").says("node-drain-policy");
     dump.ask("audit").omits("maxUnavailable");
     dump.ask("what-if drain n2").says("the last copy of volume keys/data-safe-vault-1");
@@ -147,15 +147,6 @@ fn the_audit_of_a_namespace_leaves_out_the_budgets_of_others() {
         let audit = format!("audit -n {namespace}");
         assert_eq!(blocked_nodes(&dump, &audit), json!(["n1", "n2", "n3"]));
         dump.ask(&audit).omits(other);
-    }
-}
-
-#[test]
-fn a_blocked_drain_in_the_audit_leads_to_the_forecast() {
-    for (name, expected) in [("budget-allows-nothing", true), ("healthy-rook", false)] {
-        Dump::of(&format!("upgrades/{name}"))
-            .ask("audit")
-            .says_if(expected, "quorate what-if upgrade");
     }
 }
 

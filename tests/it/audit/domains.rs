@@ -30,7 +30,7 @@ fn two_zones_that_both_have_a_rack_1_lose_their_quorums_by_zone() {
     assert_eq!(domains, ["zone-a/rack-1", "zone-a/rack-2", "zone-b/rack-1"]);
     let finding = &report["findings"][0];
     assert_eq!((&finding["severity"], &finding["group"]), (&"high".into(), &"db/etcd".into()));
-    assert!(finding["text"].as_str().unwrap().contains("stops if zone zone-a fails"));
+    assert_eq!(finding["domains"], serde_json::json!(["zone-a"]));
     assert!(!finding["remedy"]["text"].as_str().unwrap().is_empty());
 }
 

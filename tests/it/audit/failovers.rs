@@ -37,13 +37,13 @@ fn a_shard_stops_without_the_replica_that_its_writes_need() {
     for shard in 0..3 {
         audit.omits(&format!("✓ cache/kv/shard-{shard}"));
     }
-    audit.starts_with("The only database would stop");
+    audit.says("! cache/kv/shard-0");
 }
 
 #[test]
 fn replicas_that_only_seem_to_lag_keep_the_check_mark() {
     let received = |output: &str| format!("{output}received:users-0\nreceived:users-1\n");
-    edited("patroni-lag", received).ask("audit").says("✓ pg/users/instances");
+    edited("patroni-lag", received).ask("audit").says("✓ pg/users");
 }
 
 #[test]
@@ -76,9 +76,9 @@ fn a_failover_waits_for_an_operator_that_is_lost_with_the_primary() {
     dump.ask("audit --verbose").omits("second pod");
 
     dump.0.retain(|it| it["kind"] != "Pod" || it["metadata"]["namespace"] == "db");
-    dump.ask("audit").omits("✓").says("no pod of its operator works");
+    dump.ask("audit").omits("✓").says("operator is down");
     dump.0.retain(|it| it["kind"] != "ReplicaSet");
-    dump.ask("what-if lose node=n1").says("Assumed for db/pg/instances: its operator");
+    dump.ask("what-if lose node=n1").says("its operator runs");
     dump.ask("assumptions db/pg").says("its operator runs");
 }
 
@@ -87,7 +87,7 @@ fn an_operator_that_is_down_promotes_nobody() {
     let mut dump = Dump::of("outages/operator-beside-primary");
     dump.ask("what-if drain n1 --fail-on blocked").exits(0);
     dump.make_unready("Pod", OPERATOR);
-    dump.ask("audit").omits("✓").says("no pod of its operator works");
+    dump.ask("audit").omits("✓").says("operator is down");
     dump.ask("what-if drain n1 --fail-on blocked").exits(1).says("none of its pods works");
 }
 

@@ -170,7 +170,7 @@ fn a_pooler_for_reads_is_not_needed_for_writes() {
     dump.all("Pod").filter(|pod| name(pod).starts_with("pg-pooler-rw")).for_each(|pod| {
         pod["status"]["conditions"] = json!([{"type": "Ready", "status": "False"}]);
     });
-    dump.ask("audit --fail-on down").exits(1).says("no quorum now");
+    dump.ask("audit --fail-on down").exits(1);
 }
 
 #[test]

@@ -45,7 +45,7 @@ fn stateful_set(name: &str, image: &str, replicas: &str) -> String {
 fn only_databases_count() {
     let answer =
         run("audit --example-zones --manifests", &["tests/data/ordinary-day/flux-folder.yaml"]);
-    answer.exits(0).says("2 charts were not read").says("No other database would stop");
+    answer.exits(0).says("2 charts were not read").says("No checked database would stop");
     answer.says("coredns and ingress-nginx").omits("IPPool");
 
     let wiki = stateful_set("wiki", "wiki", "1");
@@ -56,7 +56,7 @@ fn only_databases_count() {
         format!("apiVersion: example.org/v1\nkind: {kind}\nmetadata: {{name: x}}\nspec: {spec}\n")
     };
     check(&[("x.yaml", &resource("SurrealDB", "{replicas: 3}"))], 0, &["1 of 2 databases"], &[]);
-    check(&[("x.yaml", &resource("Vault", "{size: 3}"))], 0, &["cannot derive its pods"], &[]);
+    check(&[("x.yaml", &resource("Vault", "{size: 3}"))], 0, &["Vault default/x"], &[]);
     for (kind, spec) in [
         ("Keycloak", "{instances: 2}"),
         ("NodeFeatureDiscovery", "{instances: 2}"),
@@ -99,8 +99,7 @@ fn a_broken_workload_is_not_judged_in_a_folder_and_an_error_in_a_named_file() {
         (format!("{other} storage: {{}}\n"), "line 6"),
     ];
     for (text, cause) in &databases {
-        let wanted =
-            ["✓ default/pg", "1 of 2 databases", "not judged, because it has a mistake", cause];
+        let wanted = ["✓ default/pg", "1 of 2 databases", "has a mistake", cause];
         check(&[("db.yaml", text)], 0, &wanted, &[]);
         refused("audit", &[&saved(text)]).says(cause);
     }
@@ -108,7 +107,7 @@ fn a_broken_workload_is_not_judged_in_a_folder_and_an_error_in_a_named_file() {
     // The name of a registry makes no database.
     let importer = "apiVersion: apps/v1\nkind: Deployment\nspec:\n    replicas: 1\n  \
                     image: docker.elastic.co/beats/filebeat:8.0.0\n";
-    let wanted = ["No database would stop", "importer.yaml is not judged"];
+    let wanted = ["No database would stop", "importer.yaml has a mistake"];
     check(&[("old/importer.yaml", importer)], 0, &wanted, &[]);
     let folder = folder(&[("old/importer.yaml", importer)]);
     run("--fail-on unknown", &[&folder]).exits(1);
@@ -156,9 +155,7 @@ fn manifests_from_a_pipe_need_no_flag_and_contact_no_cluster() {
     let text = format!("{DATABASE}  affinity: {{topologyKey: '${{LEVEL}}'}}\n");
     let mut command = program("-", &[]);
     command.env("KUBECONFIG", saved("no kubeconfig")).stdin(fs::File::open(saved(&text)).unwrap());
-    Answer::of(&mut command)
-        .prints("The only database may be at risk")
-        .warns("To place them on your cluster, use --manifests");
+    Answer::of(&mut command).prints("The only database may be at risk").warns("example zones");
 }
 
 #[test]
@@ -178,13 +175,13 @@ fn stray_objects_of_a_cluster_make_no_dump_of_a_repository() {
 #[test]
 fn an_application_can_have_the_name_of_its_database() {
     let app = stateful_set("pg", "example.org/wiki", "1");
-    check(&[("base/app.yaml", &app)], 0, &["✓ default/pg/instances"], &["not judged"]);
+    check(&[("base/app.yaml", &app)], 0, &["✓ default/pg"], &["pg is not checked"]);
 }
 
 #[test]
 fn a_folder_with_only_a_chart_gets_an_answer() {
     let path = folder(&[("Chart.yaml", "name: db"), ("base/pg.yaml", "kind: {{ .Values.kind }}")]);
-    run("audit", &[&path]).exits(0).says("are not rendered");
+    run("audit", &[&path]).exits(0).says("1 chart was not read");
 }
 
 #[test]
@@ -202,8 +199,8 @@ fn no_finding_names_an_example_host_or_zone() {
         + "  affinity: {enablePodAntiAffinity: false}\n";
     let path = folder(&[("web.yaml", &format!("{WEB}---\n{BUDGET}")), ("apart.yaml", &single)]);
     let answer = run("audit --verbose", &[&path]);
-    answer.says("The zones and hosts are examples").says("a node cannot be drained");
-    answer.omits("node a1").omits("zone a fails").omits("random hosts").omits("no node has");
+    answer.says("made up").says("a node cannot be drained");
+    answer.omits("node a1").omits("zone a fails").omits("two-host").omits("no node has");
 }
 
 #[test]
@@ -252,11 +249,11 @@ fn an_accept_file_can_start_with_a_byte_order_mark() {
 #[test]
 fn a_template_of_a_database_is_not_judged() {
     let template = stateful_set("db", "etcd", "${REPLICAS}");
-    check(&[("db.yaml", &template)], 0, &["1 of 2 databases", "db.yaml is not judged"], &[]);
+    check(&[("db.yaml", &template)], 0, &["1 of 2 databases", "a template"], &[]);
     let chart = [("redis/Chart.yaml", "name: redis"), ("redis/templates/db.yaml", &template)];
-    check(&chart, 0, &["may have databases: redis"], &["of 2 databases"]);
+    check(&chart, 0, &["in redis"], &["of 2 databases"]);
     let inflated = [("kustomization.yaml", "helmCharts: [{name: redis}]")];
-    check(&inflated, 0, &["may have databases: redis"], &[]);
+    check(&inflated, 0, &["in redis"], &[]);
 }
 
 #[test]

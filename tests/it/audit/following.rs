@@ -76,7 +76,7 @@ impl Case {
         let rules = found(&format!("(?:add|set) ([^ ]+): (.*?) (?:to|in) the {places}"), advice);
         if let Some([patch]) = found("--type merge --patch '([^']*)'", &commands).pop() {
             self.edit(resource, "", &yaml(&patch));
-        } else if let Some([size]) = found("^run ([0-9]+) members [(]spec", advice).pop() {
+        } else if let Some([size]) = found("^run ([0-9]+) members: set spec", advice).pop() {
             self.edit(resource, text(&remedy["field"]), &yaml(&size));
         } else if let Some([new, old]) =
             found("^set ([A-Za-z]+) to 1 .*remove ([A-Za-z]+)", advice).pop()

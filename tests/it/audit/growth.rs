@@ -31,7 +31,8 @@ fn a_database_that_grows_is_not_known() {
 #[test]
 fn a_store_that_replaces_a_lost_one_is_no_reason_for_a_restore() {
     let dump = Dump::of("reports/growth-tikv-failover");
-    dump.ask("audit --fail-on down").exits(0).says("stops if one more is lost");
+    dump.ask("audit --fail-on down").exits(0);
+    assert_eq!(dump.finding("membersMissing")["severity"], "critical");
     dump.ask("why").says("Do not replace the volume").omits("backup").omits("would not serve");
 }
 

@@ -9,28 +9,20 @@ const RACKS: &str = "tests/data/placement/racks-scylla.json";
 fn the_first_line_counts_databases_that_can_lose_no_member() {
     let answer = run("--snapshot tests/data/cases/03-cnpg-single/dump.json", &[]).quiet();
     answer.exits(0);
-    assert!(
-        answer.stdout.starts_with("3 of 4 databases would stop if one of their hosts failed"),
-        "{answer}"
-    );
+    assert!(answer.stdout.starts_with("3 of 4 databases have no redundancy"), "{answer}");
 }
 
 #[test]
 fn nothing_reassures_when_all_databases_are_down() {
     let answer = run("--snapshot", &[RACKS]).quiet();
-    let headline = "The only database has no quorum now. h0";
-    answer.starts_with(headline);
-    let needed = "because it needs members in 2 of its own racks.";
-    answer.says(needed);
+    answer.omits("would stop").omits("✓");
+
     answer.says("kubectl describe --namespace s statefulset/sc-dc1-r0");
 }
 
 #[test]
 fn what_a_database_needs_is_not_called_copies_of_its_data() {
-    Dump::case("12-fdb-coordinators")
-        .ask("audit")
-        .quiet()
-        .says("fails: it needs members on 3 different hosts.");
+    Dump::case("12-fdb-coordinators").ask("audit").quiet().says("on 3 hosts");
 }
 
 #[test]
@@ -44,13 +36,13 @@ fn the_map_keeps_its_zones_at_60_columns() {
         .unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
     let rows: Vec<&str> = text.lines().filter(|line| line.starts_with(['✗', '✓'])).collect();
-    assert_eq!(rows.len(), 8, "{text}");
+    assert_eq!(rows.len(), 6, "{text}");
     assert!(rows.iter().all(|row| row.contains('●') && row.chars().count() <= 60), "{text}");
 }
 
 #[test]
 fn the_map_starts_with_the_worst_database() {
-    newcomer("--snapshot @worst-hidden.json").exits(1).says("stops without ✗ shop/worst/members");
+    newcomer("--snapshot @worst-hidden.json").exits(1).says("weak point ✗ shop/worst");
 }
 
 #[test]

@@ -8,26 +8,26 @@ use crate::command::{Dump, check_json};
 
 /// A dump, a row of its map, a loss, and what this loss does to the database of the row.
 const CASES: &str = "\
-day-two/all-nodes-gone | ✗ x/trio/members · · · ○○○ has no quorum now | zone=a | down
+day-two/all-nodes-gone | ✗ x/trio/members · · · ○○○ down now | zone=a | down
 day-two/fix-node-selector | ✗ f/pinned/pxc ●●● · · zone a | zone=b | serves
 day-two/fix-zone-full | ✗ f/full/pxc ● ●● · zone b | zone=b | stops
-day-two/one-member-crashloops | ✗ s/sick/pxc ●● × · any of its hosts | zone=b | serves
-day-two/only-healthy-member | ✗ s/sick/pxc ●× × · has no quorum now | zone=c | down
-day-two/patience | ✗ q/zn/members ● ● · ○ any of its hosts | zone=a | stops
-day-two/required-added-later | ✗ q/z0/members ● ● · ○ any of its hosts | zone=a | stops
-day-two/required-two-zones | ✗ r/z0/members ● ● ○ any of its hosts | zone=b | stops
-day-two/scheduler-gone | ✗ v/v0/servers ● · ● ○ any of its hosts | zone=b | serves
-day-two/spread-min-domains | ✗ t/e0/members ● ● · ○ any of its hosts | zone=a | stops
-day-two/why-causes | ✗ w/dead/members ● ● × · any of its hosts | zone=a | stops
-day-two/zone-down | ✗ q/z0/members ● ● × any of its hosts | zone=a | stops
-day-two/zone-down | ✗ q/z0/members ● ● × any of its hosts | zone=c | serves
-day-two/zone-down | ✗ p/cc/pxc · ● ×× has no quorum now | zone=c | down
-day-two/zone-down-majority-pending | ✗ p/cc/pxc · ● · ○○ has no quorum now | zone=a | down
+day-two/one-member-crashloops | ✗ s/sick/pxc ●● × · host | zone=b | serves
+day-two/only-healthy-member | ✗ s/sick/pxc ●× × · down now | zone=c | down
+day-two/patience | ✗ q/zn/members ● ● · ○ host | zone=a | stops
+day-two/required-added-later | ✗ q/z0/members ● ● · ○ host | zone=a | stops
+day-two/required-two-zones | ✗ r/z0/members ● ● ○ host | zone=b | stops
+day-two/scheduler-gone | ✗ v/v0/servers ● · ● ○ host | zone=b | serves
+day-two/spread-min-domains | ✗ t/e0/members ● ● · ○ host | zone=a | stops
+day-two/why-causes | ✗ w/dead/members ● ● × · host | zone=a | stops
+day-two/zone-down | ✗ q/z0/members ● ● × host | zone=a | stops
+day-two/zone-down | ✗ q/z0/members ● ● × host | zone=c | serves
+day-two/zone-down | ✗ p/cc/pxc · ● ×× down now | zone=c | down
+day-two/zone-down-majority-pending | ✗ p/cc/pxc · ● · ○○ down now | zone=a | down
 day-two/zone-full-of-low-priority | ✗ q/z0/members ●● ● · zone a | zone=a | stops
-reports/node-powered-off | ✗ coord/locks/ensemble ● ● × · any of its hosts | node=n1 | stops
+reports/node-powered-off | ✗ coord/locks/ensemble ● ● × · host | node=n1 | stops
 reports/drain-beside-dead-node | ✗ coord/locks/ensemble ● ● × | node=n1 | stops
-reports/vault-sealed | ✗ keys/safe/servers × × × has no quorum now | zone=a | down
-reports/sentinels-stuck-in-init | ✗ cache/jobs/sentinel × ● × has no quorum now | zone=a | down
+reports/vault-sealed | ✗ keys/safe/servers × × × down now | zone=a | down
+reports/sentinels-stuck-in-init | ✗ cache/jobs/sentinel × ● × down now | zone=a | down
 reports/plan-deletes-healthy-voter | ✗ streams/trades/controllers ●● × · | node=a1 | stops
 reports/karpenter-one-node | ✗ events/bus/servers ●●● · host big | node=big | stops
 reports/longhorn-data-on-one-host | ! keys/safe/servers ● ● ● not known | node=n1 | unknown
@@ -58,10 +58,13 @@ fn the_map_and_what_if_are_right_about_each_case() {
         let [name, row, loss, expected] = fields.try_into().unwrap();
         let dump = Dump::of(name);
         let text = dump.ask("audit").text;
-        assert!(text.contains(row), "{case}: {text}");
+        // The map names a part only if its database has several that differ.
+        let group = row.split(' ').nth(1).unwrap();
+        let whole = row.replace(group, group.rsplit_once('/').unwrap().0);
+        assert!(text.contains(row) || text.contains(&whole), "{case}: {text}");
         assert_eq!(text.starts_with("No database"), row.starts_with('✓'), "{case}: {text}");
 
-        let database = format!("{:?}", row.split(' ').nth(1).unwrap());
+        let database = format!("{group:?}");
         let answer = dump.json(&format!("what-if lose {loss}"));
         let outcome = [("groups", "stops"), ("down", "down"), ("unknown", "unknown")]
             .into_iter()
@@ -74,11 +77,11 @@ fn the_map_and_what_if_are_right_about_each_case() {
 #[test]
 fn the_output_names_what_is_down_or_missing() {
     for (name, expected) in [
-        ("day-two/zone-down", "Down now: zone c. a b c (down)"),
+        ("day-two/zone-down", "Down now: zone c."),
         ("reports/node-powered-off", "Down now: host n3."),
-        ("reports/longhorn-data-on-one-host", "only one copy"),
+        ("reports/longhorn-data-on-one-host", "one replica"),
         ("inputs/no-custom-resource", "clusters.postgresql.cnpg.io"),
-        ("inputs/node-missing", "nodes a2 and b1 are missing"),
+        ("inputs/node-missing", "nodes a2 and b1"),
         ("inputs/node-without-zone", "node a2 has no label"),
     ] {
         Dump::of(name).ask("audit").says(expected);
@@ -138,6 +141,6 @@ fn the_new_pod_of_a_deployment_is_no_second_member() {
 #[test]
 fn a_dump_without_nodes_lists_its_databases_as_unknown() {
     let report = Dump::of("ordinary-day/vm-factor-three").without(&["Node"]).json("audit");
-    check_json(&of_groups(&report, "unknown"), &["are missing"], &[]);
+    check_json(&of_groups(&report, "unknown"), &["n1, n2, n3"], &[]);
     assert_eq!(of_groups(&report, "serves"), json!([true]));
 }

@@ -53,7 +53,7 @@ fn a_member_that_no_example_node_takes_is_not_judged() {
     for name in ["two-pools", "variable-name"] {
         let audit = format!("audit --example-zones --manifests {DATA}/manifests-{name}.yaml");
         let answer = run(&audit, &["--fail-on", "risk,down"]);
-        answer.exits(0).says("no example node takes").omits("no quorum").omits("✓");
+        answer.exits(0).says("example nodes").omits("is down").omits("✓");
         run(&audit, &["--fail-on", "unknown"]).exits(1);
         run(&format!("simulate {DATA}/manifests-{name}.yaml"), &[]).omits("would never start");
     }

@@ -58,9 +58,7 @@ fn the_exit_code_is_about_the_manifests_alone() {
 
     let pinned =
         with_spec(set("db", "etcd:3", "---"), "nodeSelector", json!({ZONE: "east", "pool": "db"}));
-    run("--manifests", &[&rendered(&[pinned]), "--example-zones"])
-        .exits(1)
-        .says("stops if zone east fails");
+    run("--manifests", &[&rendered(&[pinned]), "--example-zones"]).exits(1).says("zone east");
 
     refused("--manifests", &[&dump(&[], &[]).file(), "--example-zones"])
         .says("has no StatefulSet, no Deployment");
@@ -86,7 +84,8 @@ fn servers_whose_storage_is_elsewhere_get_no_check_mark() {
 
 #[test]
 fn only_an_empty_dir_with_data_is_a_finding() {
-    let is_wiped = |name, image, volume| with_empty_dir(name, image, volume).text.contains("wipes");
+    let is_wiped =
+        |name, image, volume| with_empty_dir(name, image, volume).text.contains("emptyDir");
     assert!(is_wiped("docs", "couchdb:3", "database-storage"));
     assert!(!is_wiped("web", "nginx:1", "tmp"));
     assert!(!is_wiped("keys", "openbao:2", "home"));

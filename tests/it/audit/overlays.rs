@@ -26,10 +26,10 @@ fn a_drain_is_not_called_blocked_if_other_files_add_pods() {
                       metadata: {name: web}\n\
                       spec: {minReplicas: 2, scaleTargetRef: {kind: Deployment, name: web}}\n";
     let with = |name, text| [("web.yaml", WEB), ("budget.yaml", BUDGET), (name, text)];
-    check(&with("other.yaml", ""), 0, &["cannot be drained"], &["unless a patch"]);
+    check(&with("other.yaml", ""), 0, &["cannot be drained"], &["may change that"]);
     check(&with("other.yaml", autoscaler), 0, &["✓"], &["cannot be drained"]);
     let overlay = with("prod/kustomization.yaml", "replicas: [{name: web, count: 3}]");
-    check(&overlay, 0, &["cannot be drained", "unless a patch"], &[]);
+    check(&overlay, 0, &["cannot be drained", "may change that"], &[]);
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::fs::File;
 use serde_json::{Value, json};
 
 use super::folders::{BUDGET, DATABASE, WEB};
+use crate::clusters::ZONE;
 use crate::command::{Answer, json, program, refused, run, saved, saved_folder};
 use crate::fix::reader::{list, text};
 
@@ -140,8 +141,8 @@ fn the_files_of_other_programs_are_no_mistakes() {
 fn zones_are_folded_unless_something_shows_them() {
     let hosts = &format!("  affinity: {{podAntiAffinityType: required}}\n{SPREAD}");
     let file = saved(&database("pg", hosts));
-    run("audit", &[&file]).exits(1).shows(&["exit code 1", "--example-hosts"], &["To repair it"]);
-    run("audit --example-zones", &[&file]).exits(1).shows(&["To repair it"], &["--example-hosts"]);
+    run("audit", &[&file]).exits(1).shows(&["exit code 1", "--example-hosts"], &[ZONE]);
+    run("audit --example-zones", &[&file]).exits(1).shows(&[ZONE], &["--example-hosts"]);
     let zoned =
         format!("  topologyKey: topology.kubernetes.io/zone\n---\n{}", database("pg", hosts));
     let zoned =

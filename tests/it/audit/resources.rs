@@ -62,7 +62,7 @@ fn other_databases_are_named_and_count_as_unknown() {
 
     for objects in [&[graph.clone()][..], &[graph, etcd]] {
         let answer = audit(objects, "--fail-on unknown");
-        answer.exits(1).says("Graph default/db is not judged");
+        answer.exits(1).says("Graph default/db");
         answer.omits("No database would stop");
     }
 }

@@ -62,7 +62,7 @@ fn apply_repairs_databases_but_asks_about_data_and_skips_manual_steps() {
     assert_eq!(rig.claims(), claims);
 
     let agreed = rig.run(&format!("{}; test $? = 1", rig.apply_line("--yes"))).unwrap();
-    assert!(agreed.contains("Skipping default/notes/ensemble: a person has to move"), "{agreed}");
+    assert!(agreed.contains("Skipping default/notes/ensemble: you have to move"), "{agreed}");
     assert_eq!(uids(&rig).intersection(&pods).count(), 9 - 3);
     assert_eq!(zones(&rig, "ledger"), "abc");
     assert_eq!(zones(&rig, "locks"), "abc");

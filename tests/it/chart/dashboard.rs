@@ -42,7 +42,7 @@ fn the_dashboard_counts_the_databases_that_the_audit_counts() {
     let kubeconfig = plane.kubeconfig(ADMIN);
     let audit = quorate(&["audit", "--kubeconfig", kubeconfig.to_str().unwrap()]);
     let audit = String::from_utf8(audit.stdout).unwrap();
-    let headline = "1 of 4 databases has no quorum now. 2 of 4 databases would stop";
+    let headline = "1 of 4 databases is down. 2 of 4 databases would stop";
     assert!(audit.starts_with(headline), "{audit}");
 
     let port = free_port();

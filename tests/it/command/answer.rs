@@ -48,7 +48,7 @@ impl Answer {
     /// The text has this part, wherever its lines break.
     #[track_caller]
     pub fn says(&self, part: &str) -> &Self {
-        assert!(self.text.contains(part), "lacks {part:?}: {self}");
+        assert!(has(&self.text, part), "lacks {part:?}: {self}");
         self
     }
 
@@ -69,14 +69,14 @@ impl Answer {
     /// One of the outputs has this part, for a table whose cases differ in which one.
     #[track_caller]
     pub fn mentions(&self, part: &str) -> &Self {
-        assert!(words(&self.to_string()).contains(part), "lacks {part:?}: {self}");
+        assert!(has(&words(&self.to_string()), part), "lacks {part:?}: {self}");
         self
     }
 
     /// Neither output has this part.
     #[track_caller]
     pub fn omits(&self, part: &str) -> &Self {
-        assert!(!words(&self.to_string()).contains(part), "has {part:?}: {self}");
+        assert!(!has(&words(&self.to_string()), part), "has {part:?}: {self}");
         self
     }
 
@@ -118,6 +118,12 @@ impl fmt::Display for Answer {
     }
 }
 
+/// Whether the text has this part, also as the start of a sentence.
+fn has(text: &str, part: &str) -> bool {
+    let first = part.chars().next().map_or(0, char::len_utf8);
+    text.contains(part) || text.contains(&(part[..first].to_uppercase() + &part[first..]))
+}
+
 /// The text on one line, with single spaces between its words.
 fn words(text: &str) -> String {
     Vec::from_iter(text.split_whitespace()).join(" ")
@@ -128,9 +134,9 @@ fn words(text: &str) -> String {
 pub fn check_json(value: &Value, wanted: &[&str], unwanted: &[&str]) {
     let text = value.to_string();
     for part in wanted {
-        assert!(text.contains(part), "lacks {part:?}: {value:#}");
+        assert!(has(&text, part), "lacks {part:?}: {value:#}");
     }
     for part in unwanted {
-        assert!(!text.contains(part), "has {part:?}: {value:#}");
+        assert!(!has(&text, part), "has {part:?}: {value:#}");
     }
 }

@@ -33,6 +33,14 @@ impl Dump {
         super::json(line, &["--snapshot", &self.file()])
     }
 
+    /// The first finding of this kind in the JSON of the audit.
+    #[track_caller]
+    pub fn finding(&self, kind: &str) -> Value {
+        let report = self.json("audit");
+        let found = report["findings"].as_array().unwrap().iter().find(|it| it["kind"] == kind);
+        found.unwrap_or_else(|| panic!("no {kind}: {:#}", report["findings"])).clone()
+    }
+
     pub fn file(&self) -> String {
         saved_list(&self.0)
     }

@@ -57,7 +57,8 @@ fn why_starts_with_an_old_member_that_exists() {
         ("patroni-ordered", "pg-0"),
     ] {
         let answer = Dump::of(&format!("reports/{name}")).ask("why");
-        assert!(answer.stdout.split("\n\n").nth(1).unwrap().starts_with(&format!("db/{first}")));
+        let title = answer.stdout.split("\n\n").nth(1).unwrap().lines().next().unwrap();
+        assert!(title.contains(&format!("db/{first}")), "{answer}");
         answer.shows(&[], &["pvc/", "without pg-1"]);
     }
 }

@@ -61,7 +61,10 @@ fn rule(remedy: &Value) -> Option<(&'static str, Value)> {
         let patch: Value = serde_json::from_str(patch.trim_end_matches('\'')).unwrap();
         patch.pointer(&format!("/{}", field.replace('.', "/"))).cloned()
     });
-    let printed = || serde_json::from_str(text(&step?["text"]).rsplit(' ').next()?).ok();
+    let printed = || {
+        let (_, value) = text(&step?["text"]).split_once("The value is ")?;
+        serde_json::Deserializer::from_str(value).into_iter().next()?.ok()
+    };
     Some((of_pod, patched.or_else(printed)?))
 }
 
@@ -148,7 +151,7 @@ fn a_preference_comes_with_the_two_stronger_choices() {
     for command in ["fix shop/sessions", "fix shop/sessions --commands"] {
         Dump::of("advice/etcd-in-two-zones")
             .ask(command)
-            .says("This is only a preference")
+            .says("only a preference")
             .says("whenUnsatisfiable: DoNotSchedule")
             .says("schedulerName: quorate");
     }

@@ -124,11 +124,11 @@ fn the_first_of_two_moves_can_land_in_one_zone_only() {
 
 #[test]
 fn a_database_is_not_resized_if_nobody_moves_its_data() {
-    let wanted = ["patch --namespace dev poddisruptionbudget", "3 members (replicas.master"];
+    let wanted = ["patch --namespace dev poddisruptionbudget", "replicas.master"];
     advise(&Dump::of("reports/yugabyte-single"), "fix dev/try")
         .shows(&wanted, &["statefulset.apps"]);
     advise(&Dump::of("reports/kafka-four-copies"), "fix streams/trades")
-        .shows(&["nothing to repair"], CHANGES);
+        .shows(&["nothing to fix"], CHANGES);
 }
 
 #[test]

@@ -93,14 +93,14 @@ fn a_member_whose_volume_reaches_the_full_zone_needs_room_and_no_new_volume() {
 #[test]
 fn a_plan_ignores_the_resource_of_an_extender_and_says_so() {
     let dump = with_extender(["n0", "n0", "n1"], "default-scheduler");
-    dump.ask("plan").says("→ n2").warns("may refuse a node");
+    assert_eq!(dump.ask("plan -o json").warns("may refuse a node").json()["moves"][0]["to"], "n2");
 }
 
 #[test]
 fn a_plan_has_no_commands_for_volumes_that_the_dump_lacks() {
     let mut dump = Dump::case("07-cassandra-rack-pdb");
     dump.0.retain(|object| object["kind"] == "Node" || object["kind"] == "Pod");
-    dump.ask("plan --commands").says("Move shop-dc1-r3-sts-0").omits("kubectl");
+    dump.ask("plan --commands").says("shop-dc1-r3-sts-0").omits("kubectl");
 }
 
 #[test]

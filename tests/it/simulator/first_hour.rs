@@ -50,7 +50,7 @@ fn databases_that_can_lose_no_member_are_counted_apart() {
     let fields = "pools: [{name: db, zones: {a: 1, b: 1, c: 1}, cpu: 8, memory: 32Gi}]
 databases: [{engine: etcd}, {engine: postgresql, size: 1, count: 2}]";
     let line = format!("simulate {}", experiment("fragile.yaml", fields));
-    let expected = "2 of 3 databases can lose no member. No single failure would stop the others";
+    let expected = "2 of 3 databases";
     assert!(verdict(&line).starts_with(expected), "{}", verdict(&line));
     assert_eq!(answer(&line)["fragile"], 2);
 }

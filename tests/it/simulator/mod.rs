@@ -86,9 +86,9 @@ fn each_command_derives_the_pods_of_operators_or_names_them() {
         &["All 3 pending pods", "three zones of large, empty nodes"],
     );
     for flag in ["--snapshot", "--manifests"] {
-        check(&format!("{flag} operator.yaml"), 0, &["✓ default/pg-1/instances"]);
+        check(&format!("{flag} operator.yaml"), 0, &["✓ default/pg-1"]);
     }
-    check("what-if lose zone=a --snapshot operator.yaml", 0, &["the 7 lost members"]);
+    check("what-if lose zone=a --snapshot operator.yaml", 0, &["and 4 more"]);
     check("--snapshot healthy.json --snapshot pg.yaml", 0, &["no pods of Cluster default/pg-"]);
 
     let other = "{apiVersion: example.com/v1, kind: FooDB, metadata: {name: x}, spec: {size: 3}}";

@@ -10,8 +10,8 @@ const DRAIN: &str = "what-if drain n1 n2 --fail-on blocked";
 #[test]
 fn a_single_instance_of_cloudnative_pg_blocks_the_drain_of_its_node() {
     let drain = |fields| on_example_zones("what-if drain a1 --fail-on blocked", &postgres(fields));
-    let refusal = "PodDisruptionBudget db-primary allows no eviction";
-    drain(json!({})).exits(1).says(refusal).omits("not known");
+    let refusal = "PodDisruptionBudget default/db-primary";
+    drain(json!({})).exits(1).says(refusal).omits("Not checked");
     drain(json!({"nodeMaintenanceWindow": {"inProgress": true, "reusePVC": false}})).exits(1);
     drain(json!({"nodeMaintenanceWindow": {"inProgress": true}})).exits(0).says("would complete.");
     drain(json!({"enablePDB": false})).exits(0).says("would complete.");
@@ -27,15 +27,15 @@ fn an_answer_names_the_operators_whose_budgets_are_not_known() {
     for command in ["what-if drain a1", "what-if upgrade a1 b1"] {
         on_example_zones(&format!("{command} --fail-on blocked,stop"), &three)
             .exits(0)
-            .says("unless the budget of an operator blocks it")
-            .says("not known for default/db");
+            .says("operator-created")
+            .says("creates for default/db");
         on_example_zones(&format!("{command} -o json"), &three)
             .says(r#""unknownBudgets": [ "default/db" ]"#);
     }
-    let missing = "has no PodDisruptionBudget";
+    let missing = "no PodDisruptionBudget";
     on_example_zones("audit", &three).omits(missing);
     let without = postgres(json!({"instances": 3, "enablePDB": false}));
-    on_example_zones("what-if upgrade", &without).says(missing).omits("not known");
+    on_example_zones("what-if upgrade", &without).says(missing).omits("Not checked");
 }
 
 fn vault_with(change: impl Fn(&mut Value)) -> Dump {

@@ -20,7 +20,7 @@ fn a_drain_stops_the_clients_of_a_database_that_it_stops() {
 
 #[test]
 fn a_drain_that_hangs_in_one_order_reports_the_stop_of_another() {
-    let expected = "may not complete. shop/etcd/members would stop.";
+    let expected = "may not complete. shop/etcd would stop.";
     Dump::of("evidence/race").ask("what-if drain old --fail-on stop").says(expected).exits(1);
 }
 
@@ -100,7 +100,10 @@ fn only_the_node_of_the_sick_member_can_be_drained() {
     let dump = Dump::of("reports/longhorn-healthy").ready("safe-vault-1", "False");
     assert_eq!(blocked_nodes(&dump, "audit"), json!(["n1", "n3"]));
     dump.ask("what-if drain n2").says("would complete. No database would stop.");
-    dump.ask("what-if drain n2 n1").says("of safe-vault-0 while only 2 of 3 pods are healthy");
+    assert_eq!(
+        dump.json("what-if drain n2 n1")["nodes"][1]["blocked"][0]["blockedBy"],
+        "keys/safe-vault"
+    );
 }
 
 #[test]
@@ -124,7 +127,7 @@ fn a_spread_constraint_that_honors_taints_leaves_out_the_cordoned_node() {
 fn longhorn_removes_its_budget_from_a_cordoned_node() {
     let dump = Dump::of("reports/longhorn-healthy");
     assert_eq!(blocked_nodes(&dump, "audit"), json!([]));
-    dump.ask("what-if drain n4").says("would complete. No database would stop. n4:");
+    dump.ask("what-if drain n4").says("would complete. No database would stop.");
     dump.ask("what-if drain n1").says("would complete. No database would stop.");
 }
 
@@ -133,14 +136,17 @@ fn a_pod_without_a_controller_needs_force() {
     let mut dump = Dump::of("reports/drain-honors-taints").without(&["PodDisruptionBudget"]);
     dump.get("Pod", "pages-0")["metadata"]["ownerReferences"] = json!([]);
     dump.ask("what-if drain n1").says("would not complete.");
-    dump.ask("what-if drain n1").says("cache/pages-0 again, so kubectl drains this node only with");
+    assert_eq!(
+        dump.json("what-if drain n1")["nodes"][0]["blocked"][0]["blockedBy"],
+        "no controller"
+    );
     dump.ask("what-if drain n2").says("would complete.");
 }
 
 #[test]
 fn a_drain_names_the_member_that_would_lose_its_safe_place() {
     let dump = beside_full_zone("c1");
-    dump.ask("what-if drain c1").says("No safe node has room for default/db-2.");
+    assert_eq!(dump.json("what-if drain c1")["withoutSafeRoom"], json!(["default/db-2"]));
     dump.ask("what-if drain c1").says("lets default/db-2 wait up to 15 minutes");
     dump.ask("what-if drain a1 --output json").says(r#""withoutSafeRoom": []"#);
 }
@@ -186,9 +192,8 @@ fn a_drain_does_not_count_on_a_member_that_starts_sealed() {
 
 #[test]
 fn a_drain_shows_that_the_operator_first_replaces_the_primary() {
-    let answer = Dump::case("02-zalando-pdb").ask("what-if drain w1").quiet();
-    let replaced = "The operator first replaces ie-apps/keycloak-db-0 as the primary.";
-    answer.says(replaced);
+    let node = &Dump::case("02-zalando-pdb").json("what-if drain w1")["nodes"][0];
+    assert_eq!(node["steps"][0]["replacedPrimaries"], json!(["ie-apps/keycloak-db-0"]));
 }
 
 #[test]

@@ -201,7 +201,7 @@ fn ceph_has_the_rule_of_its_weakest_pool_or_no_verdict() {
     for (kind, spec, zones, headline) in [
         ("CephBlockPool", zonal, "", "No database would stop"),
         ("CephBlockPool", coded, "", "No database would stop"),
-        ("CephBlockPool", "{replicated: {size: 1}}", "abc", "it can lose no member"),
+        ("CephBlockPool", "{replicated: {size: 1}}", "abc", "no redundancy"),
         ("CephFilesystem", &files, "abc", "would stop if a single zone failed"),
         ("CephBlockPool", doubled, "a?b?c?", "not everything is known"),
         ("CephBlockPool", "{deviceClass: ssd, replicated: {size: 3}}", "a?b?c?", "not everything"),

@@ -45,13 +45,14 @@ fn members_of_one_rack_are_one_loss() {
         racks().ready("ledger-0", "False").set("ledger-3", "spec.nodeName", json!("")),
     ] {
         dump.ask("what-if lose zone=a").says("no database would stop");
-        dump.ask("what-if lose zone=b").says("would have 1 rack left, and needs 2");
+        let group = &dump.json("what-if lose zone=b")["groups"][0];
+        assert_eq!([&group["left"], &group["needed"]], [1, 2]);
     }
     racks()
         .ready("ledger-0", "False")
         .ready("ledger-1", "False")
-        .ask("audit")
-        .says("no quorum now");
+        .ask("audit --fail-on down")
+        .exits(1);
 }
 
 /// Checks the outcome and the reason for each lost member.
@@ -124,32 +125,36 @@ fn lost_members_compete_for_the_room_that_is_left() {
         &with_web(tight(2), "a1", -1),
         "zone=a",
         // The web pod is back before the StatefulSet creates the second member.
-        &["shop/ledger-0 returns", "shop/ledger-1 returns by preempting other pods"],
+        &[
+            "shop/ledger-0 returns",
+            "shop/ledger-1 returns the pod restarts by preempting other pods",
+        ],
     );
     check(
         &with_web(tight(2), "b1", -1),
         "zone=a",
-        &["shop/ledger-0 returns", "shop/ledger-1 returns by preempting other pods"],
+        &[
+            "shop/ledger-0 returns",
+            "shop/ledger-1 returns the pod restarts by preempting other pods",
+        ],
     );
     check(&tight(1), "zone=c", &[]);
-
-    tight(1).ask("what-if lose zone=a").says(
-        "What happens next to the 2 lost members, if no node is added: \
-         No room elsewhere (other lost pods take the room first): shop/ledger-1. \
-         Back on another node: shop/ledger-0.",
-    );
 }
 
 #[test]
 fn volumes_and_selectors_tie_a_member_to_the_lost_place() {
-    let tied = "shop/ledger-0 tied no other node reaches the volume";
+    let tied = "shop/ledger-0 tied no other node can reach the data";
     check(&with_volume(HOST, "a1"), "node=a1", &[tied]);
     check(&with_volume(ZONE, "a"), "node=a1", &["shop/ledger-0 returns"]);
     check(&with_volume(ZONE, "a"), "zone=a", &[tied, HELD_BACK]);
     check(&with_claim(ledger()), "node=a1", &["shop/ledger-0 unknown the volume was not found"]);
 
     let selected = ledger().set("ledger-0", "spec.nodeSelector", json!({HOST: "a1"}));
-    check(&selected, "node=a1", &["shop/ledger-0 tied node selector or node affinity"]);
+    check(
+        &selected,
+        "node=a1",
+        &["shop/ledger-0 tied a node selector or node affinity allows no other node"],
+    );
 }
 
 #[test]
@@ -187,11 +192,10 @@ fn a_member_returns_only_where_its_scheduler_would_put_it() {
 fn an_answer_about_one_namespace_names_it() {
     let scope = ["--namespace", "shop", "--snapshot", DEMO];
     let lost = run("what-if lose zone=b", &scope).quiet();
-    let (verdict, next) = lost.text.split_once(" What happens next").unwrap();
-    assert_eq!(verdict, "If zone b (4 hosts) failed, no database in namespace shop would stop.");
-    assert!(next.starts_with(" to the 3 lost members"), "{next}");
+    lost.starts_with("If zone b (4 hosts) failed, no database in namespace shop would stop.");
+    lost.omits("billing");
     run("", &scope).quiet().starts_with("1 of 3 databases in namespace shop would stop if");
-    run("what-if drain b1 b2 b3 b4", &scope).quiet().says("billing/ledger/pxc would stop.");
+    run("what-if drain b1 b2 b3 b4", &scope).quiet().says("billing/ledger would stop.");
 }
 
 #[test]

@@ -12,9 +12,10 @@ fn a_member_whose_next_pod_is_refused_does_not_return() {
     let dump = Dump::of("evidence/quota-drain");
     let again = Dump(dump.ask("dump").json()["items"].as_array().unwrap().clone());
     for dump in [dump, again] {
-        dump.ask("what-if drain b1").says("pg-0 does not start again: ResourceQuota compute would");
+        let reason = &dump.json("what-if drain b1")["pendingBecause"]["db/pg-0"];
+        assert!(reason.to_string().contains("ResourceQuota compute"), "{reason}");
         assert_eq!(dump.json("what-if drain b1")["interrupted"], json!([]));
-        dump.ask("what-if lose node=b1").says("Not replaced (ResourceQuota compute");
+        dump.ask("what-if lose node=b1").says("ResourceQuota compute");
     }
 }
 

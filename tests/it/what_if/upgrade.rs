@@ -46,7 +46,7 @@ fn only_the_chosen_nodes_count() {
 fn local_data_is_lost_only_if_its_node_is_replaced() {
     let dump = case("local-disks-replaced");
     check(&dump, "--replace", "hangs", &["losesData db/events/brokers", "blocks db/events"]);
-    dump.ask("what-if upgrade --fail-on stop,blocked").exits(0).says("AKS replaces its nodes");
+    dump.ask("what-if upgrade --fail-on stop,blocked").exits(0).says("AKS");
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn a_database_without_a_budget_fails_unless_it_is_accepted() {
         set["metadata"]["annotations"] = json!({"quorate.dev/accept": "a cache"});
     });
     for answer in [by_file, annotated.ask(gate)] {
-        answer.exits(0).says("Accepted: a cache");
+        answer.exits(0).says("accepted: a cache");
     }
 }
 
@@ -144,7 +144,7 @@ fn an_empty_dir_loses_the_data_of_a_single_database() {
     wiped("healthy-single-database")
         .ask("what-if upgrade --fail-on stop")
         .exits(1)
-        .says("Data is lost in db/wiki");
+        .says("Data loss: db/wiki");
     let report = check(&wiped("healthy-etcd-on-local-disks"), "", "finishes", &[]);
     assert_eq!(report["wiped"], json!(["db/locks/members"]));
 }

@@ -43,7 +43,7 @@ fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
     check(
         "06-opensearch-bootstrap",
         "logs-masters-0",
-        &["claim data-logs-masters-0 is in zone a", "its spread over"],
+        &["claim data-logs-masters-0 is in zone a", "spread constraint"],
         "kubectl delete --namespace search pvc/data-logs-masters-0 --timeout 60m",
     );
     check(
@@ -75,7 +75,7 @@ fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
     check(
         "20-pxc-scale",
         "cluster1-pxc-3",
-        &["add a node, or run 3 members (spec.pxc.size in the PerconaXtraDBCluster cluster1)"],
+        &["add a node, or run 3 members", "spec.pxc.size"],
         "kubectl patch --namespace pxc perconaxtradbcluster.pxc.percona.com cluster1 --type merge \
          --patch '{\"spec\":{\"pxc\":{\"size\":3}}}'",
     );
@@ -106,19 +106,19 @@ fn a_pod_that_fits_comes_with_a_next_step() {
     let mut dump = Dump::of("cases/04-bitnami-mongodb-arbiter/two-budgets");
     dump.get("Pod", "chat-mongodb-arbiter-0")["spec"]["nodeName"] = Value::Null;
     let answer = dump.ask("why");
-    answer.says("waits, although it fits on n3, n4, n1 or n2.");
+    answer.says("fits on n3, n4, n1 or n2");
     answer.says("kubectl describe --namespace infra pod/chat-mongodb-arbiter-0");
 }
 
 #[test]
 fn a_pod_that_would_fit_nowhere_has_a_reason() {
     let dump = Dump::case("07-cassandra-rack-pdb").without(&["n3"]);
-    dump.ask("why k8ssandra/shop-dc1-r3-sts-0").quiet().says(" It would fit on 0 of 3 nodes now: ");
+    dump.ask("why k8ssandra/shop-dc1-r3-sts-0").quiet().says("fit on 0 of").says("n3 was deleted");
 }
 
 #[test]
 fn if_quorate_is_gone_no_healthy_member_restarts() {
-    let wanted = ["no scheduler seems to run under the name quorate", "quorate check"];
+    let wanted = ["seems to run", "quorate check"];
     why(&Dump::of("day-two/scheduler-gone"), "v0-0").shows(&wanted, &["resume", "RollingUpdate"]);
     assert!(kinds(&changes(&Dump::of("day-two/scheduler-gone"))[1]).contains(&"evict"));
 }
@@ -132,10 +132,10 @@ fn each_cause_has_its_own_name() {
     why(&dump, "nosc-0").says("as a copy of zonal");
     why(&dump, "typo-0").says("Set schedulerName to quorate").omits("default-scheduler");
 
-    let wanted = ["its spread over topology.kubernetes.io/zone"];
+    let wanted = ["constraint over topology.kubernetes.io/zone"];
     why(&Dump::of("reports/spread-against-volume"), "")
         .shows(&wanted, &["share a node", "delete "]);
-    why(&Dump::of("reports/no-free-storage"), "").says("enough free storage").omits("fits on");
+    why(&Dump::of("reports/no-free-storage"), "").says("free storage").omits("fits on");
 }
 
 #[test]
@@ -148,15 +148,15 @@ fn a_change_that_leaves_one_node_for_all_members_has_a_warning() {
             object["metadata"]["labels"]["disk"] = json!("ssd");
         }
     });
-    why(&dump, "").shows(&["disk=ssd", "Warning: 3 members", "would then share one node"], &[]);
+    why(&dump, "").shows(&["disk=ssd", "3 members", "would then share one node"], &[]);
 }
 
 #[test]
 fn taints_of_starting_and_leaving_nodes_are_never_tolerated() {
     for (name, cause) in [
-        ("cilium", "waits: node n2 is still starting"),
-        ("karpenter", "waits: node n2 is being removed"),
-        ("autoscaler", "waits: node n2 is being removed"),
+        ("cilium", "node n2 is still starting"),
+        ("karpenter", "node n2 is being removed"),
+        ("autoscaler", "node n2 is being removed"),
     ] {
         let dump = Dump::of(&format!("platforms/why-{name}"));
         why(&dump, "shop/ledger-2").shows(&[cause], &["tolerate the", "tolerations"]);
@@ -166,6 +166,5 @@ fn taints_of_starting_and_leaving_nodes_are_never_tolerated() {
 #[test]
 fn why_says_where_the_reasons_for_the_node_of_a_running_member_are() {
     let answer = run("why queue-server-0 --demo", &[]);
-    answer.says("no record of why it got a1");
-    answer.says("into the annotation quorate.dev/");
+    answer.says("annotation quorate.dev/reasons");
 }

@@ -39,12 +39,14 @@ fn volumes_in_a_zone_that_is_down_stay() {
 #[test]
 fn a_pod_on_a_dead_node_is_listed_and_only_a_person_gives_the_node_up() {
     let dump = Dump::of("reports/node-powered-off");
-    let wanted = ["is stuck: node n3 is not ready", "powered off", "# kubectl taint nodes n3"];
+    let wanted = ["node n3 is not ready", "powered off", "# kubectl taint nodes n3"];
     why(&dump, "").shows(&wanted, &["No database pod"]);
     assert_eq!(changes(&dump)[0]["command"], "kubectl describe node n3");
 
     for name in ["", "w/dead-1"] {
-        why(&Dump::of("day-two/why-causes"), name).says("dead-1 is stuck").says("out-of-service");
+        why(&Dump::of("day-two/why-causes"), name)
+            .says("Stuck: pod w/dead-1")
+            .says("out-of-service");
     }
     let wanted = ["stuck", "zone c is down", "no other node reaches the data", "stays pending"];
     why(&Dump::of("day-two/zone-down"), "").shows(&wanted, &["kubectl delete", "created again"]);
@@ -62,11 +64,11 @@ fn members_that_have_a_node_but_are_down_are_listed() {
 fn patience_is_a_cause() {
     // The wait ends 15 minutes after the nodes were lost.
     let wanted = [
-        "Quorate waits until 2026-12-25T09:09:33Z",
+        "until 2026-12-25T09:09:33Z",
         "for node c1 or c2 to be ready",
         "wait until zone c is back",
     ];
-    why(&Dump::of("day-two/patience"), "").shows(&wanted, &["has not placed", "Preferred"]);
+    why(&Dump::of("day-two/patience"), "").shows(&wanted, &["has not acted", "Preferred"]);
 }
 
 #[test]
@@ -80,5 +82,5 @@ fn a_taint_that_outlasts_an_outage_is_a_cause() {
         }
     });
     let wanted = ["to lose the taint node.kubernetes.io/out-of-service"];
-    why(&dump, "").shows(&wanted, &["has not placed"]);
+    why(&dump, "").shows(&wanted, &["has not acted"]);
 }

@@ -26,7 +26,7 @@ fn advice(case: &str, pod: &str) -> Value {
 impl Answer {
     /// The first advice of `why`.
     fn first(mut self) -> Self {
-        self.text.truncate(self.text.find("stops without").unwrap());
+        self.text.truncate(self.text.find(" Or: ").unwrap_or(self.text.len()));
         self
     }
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::why;
 use crate::command::{Dump, check_json};
 
-const ADD: &str = "To repair it, add a node with topology.kubernetes.io/zone=c";
+const ADD: &str = "Fix: Add a node with topology.kubernetes.io/zone=c";
 
 #[test]
 fn a_node_is_advised_only_if_the_pod_would_fit_on_it() {
@@ -123,5 +123,5 @@ fn a_new_node_is_advised_only_if_the_pod_could_use_it() {
 #[test]
 fn a_zone_without_nodes_gets_a_node() {
     let dump = Dump::of("reports/zone-without-node");
-    why(&dump, "ledger-2").says("To repair it, add a node in zone c.").omits("delete");
+    why(&dump, "ledger-2").says("Fix: Add a node in zone c.").omits("delete");
 }

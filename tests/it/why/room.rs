@@ -64,7 +64,7 @@ fn why_knows_the_wait_of_a_drained_member() {
     let wait = json!({"uid": pod["metadata"]["uid"], "since": since, "until": until, "from": "c1"});
     pod["metadata"]["annotations"] = json!({"quorate.dev/wait": wait.to_string()});
     pod["metadata"]["creationTimestamp"] = json!(since);
-    dump.ask("why").says("Quorate waits until 2026-03-01T12:03:00Z (3 minutes left)");
+    dump.ask("why").says("3 minutes, until 2026-03-01T12:03:00Z");
     dump.ask("why").says("room on node c2");
     dump.ask("simulate").says("default/db-2 first waits up to 3 minutes for a safer node");
 }

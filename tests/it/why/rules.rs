@@ -25,7 +25,7 @@ fn explain_shows_what_helps_if_a_policy_keeps_a_pod_pending() {
     let dump = saved(&(nodes + &for_quorate(&members(&["a1", ""])) + policy));
     let answer = run("explain etcd-1 --snapshot", &[&dump]);
     for part in [
-        "waits: no zone may have more than 1 of the 3 members of db/etcd",
+        "no zone may have more than 1 of the 3 members of db/etcd",
         "set mode: Preferred for level topology.kubernetes.io/zone in PlacementPolicy apart",
         "kubectl patch --namespace db placementpolicy/apart",
         "add a node in another zone",

@@ -9,7 +9,7 @@ const WHY: &str = "why keys/safe-vault-0";
 #[test]
 fn a_sealed_server_is_called_sealed() {
     let mut dump = Dump::of("reports/vault-sealed");
-    dump.ask("why").says("are down: the server is sealed").says("unseal it");
+    dump.ask("why").says("the server is sealed").says("unseal it");
 
     let labels = &mut dump.get("Pod", "safe-vault-0")["metadata"]["labels"];
     labels["vault-sealed"] = json!("false");

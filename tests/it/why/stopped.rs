@@ -4,8 +4,8 @@ use serde_json::json;
 
 use crate::command::Dump;
 
-const STOPPED: &str = "shop/locks has stopped: it has no quorum";
-const PEERS: &str = "locks-1 is down: the database has no quorum without";
+const STOPPED: &str = "shop/locks is down";
+const PEERS: &str = "database has no quorum without";
 
 /// Zone b has two members of `locks`, and one of `ledger`.
 fn outage() -> Dump {
@@ -14,7 +14,7 @@ fn outage() -> Dump {
 
 #[test]
 fn the_stopped_database_and_its_pods_come_first() {
-    let text = outage().ask("why").omits("ledger has stopped").text.clone();
+    let text = outage().ask("why").omits("ledger is down").text.clone();
     assert!(text.starts_with(STOPPED), "{text}");
     let (before, _) = text.split_once("ledger-2").unwrap();
     assert!(["locks-0", "locks-2", PEERS].iter().all(|it| before.contains(it)), "{text}");
@@ -64,7 +64,7 @@ fn peers_are_not_blamed_for_a_cause_of_the_pod() {
 fn peers_are_not_blamed_while_enough_of_them_run() {
     let mut dump = outage();
     dump.make_unready("Pod", "ledger-0");
-    dump.ask("why shop/ledger-0").says("ledger has stopped").omits("no quorum without");
+    dump.ask("why shop/ledger-0").says("ledger is down").omits("no quorum without");
 
     let mut dump = Dump::of("outages/healthy");
     dump.make_unready("Pod", "locks-1");

@@ -157,8 +157,8 @@ fn why_shows_the_cause_before_the_members_that_wait_for_it() {
     let file = saved(EARLY);
 
     let answer = run("why --snapshot", &[&file]);
-    answer.starts_with("shop/early does not run");
-    answer.says("3 database pods wait for a node. shop/early-0 waits");
+    answer.starts_with("shop/early has not started");
+    answer.says("Pending: pod shop/early-0");
     assert!(
         answer.text.ends_with("early-1 and early-2 will be created once early-0 is ready."),
         "{answer}"

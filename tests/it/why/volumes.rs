@@ -187,7 +187,7 @@ fn an_attachment_to_a_lost_node_is_named() {
 
 #[test]
 fn advice_that_deletes_data_says_so() {
-    let loss = "It starts without data, and copies it from the others";
+    let loss = "loses its claim";
     let case = "19-clickhouse-stuck";
     Dump::case(case).ask("why").says(loss);
     Dump::case(case).ask("why --output json").says(loss);
@@ -197,29 +197,27 @@ fn advice_that_deletes_data_says_so() {
     let dump = Dump::case(case).with("PersistentVolume", |volume| {
         volume["spec"]["persistentVolumeReclaimPolicy"] = json!("Retain");
     });
-    dump.ask("why").says("Replace chi-events-main-2-1-0").omits("deletes");
+    dump.ask("why").says("chi-events-main-2-1-0 a new volume").omits("deletes");
 }
 
 #[test]
 fn a_node_where_the_volume_is_does_not_help_if_another_member_is_there() {
     let check = |case: &str, pod: &str, useless: &str| {
         let answer = Dump::case(case).ask(&format!("why {pod}"));
-        answer.says("gets a new volume elsewhere").omits(useless);
+        answer.says("a new volume on").omits(useless);
     };
     check("15-strimzi-immediate-pv", "kafka/telemetry-dual-2", "make node d2 available");
     check("06-opensearch-bootstrap", "search/logs-masters-0", "add a node");
     // The class of the operator cannot be changed, so the replacement only warns of it.
     let why = Dump::case("15-strimzi-immediate-pv").ask("why kafka/telemetry-dual-2").text;
-    let (_, steps) = why.split_once("You could follow these steps").unwrap();
+    let (_, steps) = why.split_once(" Or: ").unwrap();
     assert!(steps.contains("so it can be in the wrong place again"), "{why}");
     assert!(!steps.contains("WaitForFirstConsumer"), "{why}");
 }
 
 #[test]
 fn a_member_without_a_volume_is_replaced_on_another_node() {
-    Dump::case("14-rook-mon-gone-node")
-        .ask("why")
-        .says("on another node. To do this, stop it; about 10 minutes later");
+    Dump::case("14-rook-mon-gone-node").ask("why").says("stop it; about 10 minutes later");
 }
 
 #[test]

@@ -34,7 +34,7 @@ def cloudnative_pg_operator_lost() -> None:
     wait_until("a1 is not ready", lambda: not nodes.looks_ready("a1"))
     audit = screen("audit")
     expect("✓" not in audit and NO_PRIMARY in audit, "the audit has no check mark")
-    expect("no pod of its operator works" in audit, "and names the operator")
+    expect("operator is down" in audit, "and names the operator")
     expect(stopped([client]), "the database takes no writes")
 
     wait_until("it takes writes again", lambda: not stopped([client]), 600)

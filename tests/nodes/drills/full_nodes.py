@@ -138,7 +138,7 @@ def drain_in_full_zone() -> None:
     [wait] = wait_until("the member waits", lambda: quorate.waits(orders.members()))
     # The 15 minutes count from the cordon, which is older than the pod.
     expect(14 * 60 <= wait.seconds <= 15 * 60, f"it waits for {wait.seconds} s, as predicted")
-    expect("Quorate waits until" in str(quorate.ask("why")), "`why` has the reason")
+    expect("Quorate is holding the pod" in str(quorate.ask("why")), "`why` has the reason")
     nodes.start(added)
 
     expect(sorted(orders.wait().zones()) == ["a", "b", "c"], "orders is still in three zones")

@@ -58,7 +58,8 @@ impl Upgrade<'_> {
         };
         let Some(budgets) = self.question.budgets else {
             let remedy = "run the command as a user who may list them";
-            add(Kind::MayBlock, "PodDisruptionBudgets".into(), "they could not be listed", remedy);
+            let because = "the PodDisruptionBudgets could not be listed";
+            add(Kind::MayBlock, "PodDisruptionBudgets".into(), because, remedy);
             return report;
         };
 
@@ -73,19 +74,18 @@ impl Upgrade<'_> {
             let (cause, remedy) = match weakness(&budgets, group, view.snapshot()) {
                 _ if group.serves_without(State::Placement, &exposed).is_yes() => continue,
                 Some(Weakness::NoBudget) => (
-                    "it has no PodDisruptionBudget".to_owned(),
-                    "create one with maxUnavailable: 1, or let its operator create one",
+                    "there is no PodDisruptionBudget".to_owned(),
+                    "create one with maxUnavailable: 1, or let the operator create one",
                 ),
                 // Report a loose budget only if all members are up, because operators change their
                 // budgets while members are down.
                 Some(Weakness::TooLoose { at_once, names }) if group.availability.lost == 0 => (
-                    format!("{at_once} members may go at once under {}", words::names(&names)),
-                    "change its PodDisruptionBudgets, so that they let only one member go",
+                    format!("{} allows {at_once} evictions at once", words::names(&names)),
+                    "let the PodDisruptionBudgets allow only one eviction at a time",
                 ),
                 _ => continue,
             };
-            let because =
-                format!("{cause}, so no drain waits until the last member is ready again");
+            let because = format!("{cause}, so drains do not wait for evicted members to recover");
             add(Kind::MayStop, group.key.to_string(), &because, remedy);
         }
         report
@@ -104,8 +104,8 @@ impl Upgrade<'_> {
         if let Some(warning) = LonghornCopies::of(view).warning(1)
             && pods.any(|pod| longhorn::is_instance_manager(pod))
         {
-            let obstacle =
-                Obstacle::new(Kind::MayBlock, LONGHORN.into(), &warning, longhorn::REMEDY);
+            let obstacle = Obstacle::new(Kind::MayBlock, LONGHORN.into(), &warning, "");
+            let obstacle = obstacle.fixed_by(vec![longhorn::remedy()]);
             report.add(Obstacle { is_of_longhorn: true, ..obstacle }, &[]);
         }
         let budgets = BudgetIndex::new(self.question.budgets.unwrap_or_default(), view);
@@ -137,9 +137,9 @@ impl Upgrade<'_> {
         let question = self.question;
         let remedies = Remedies::new(question.presets, question.pods, question.view.snapshot());
         let more = remedies.tolerate(group).text;
-        let remedy = remedies.relax(group, owned, Some(more.into())).text;
-        let obstacle = Obstacle::new(Kind::MayBlock, budget.key().to_string(), &because, &remedy);
-        Some(Obstacle { database: Some(group.key.to_string()), ..obstacle })
+        let steps = remedies.relax(group, owned, Some(more.into())).steps;
+        let obstacle = Obstacle::new(Kind::MayBlock, budget.key().to_string(), &because, "");
+        Some(Obstacle { database: Some(group.key.to_string()), ..obstacle.fixed_by(steps) })
     }
 
     /// Reports the databases on these nodes that keep their data in `emptyDir` volumes. A database
@@ -160,7 +160,7 @@ impl Upgrade<'_> {
             let engine = group.definition.terms.engine.and_then(Engine::named);
             if group.size == 1 && engine.is_some_and(|engine| !engine.is_often_cache) {
                 report.add(
-                    Obstacle::new(Kind::LosesData, name, &found.text, &found.remedy.text),
+                    Obstacle::new(Kind::LosesData, name, &found.cause, &found.remedy.text),
                     &[],
                 );
             } else {
@@ -173,7 +173,7 @@ impl Upgrade<'_> {
         let view = self.question.view;
         let volumes = &view.snapshot().volumes;
         let mut lose = |object, owner: &str, node: &str| {
-            let because = format!("{owner} has its data on node {node}, which does not return");
+            let because = format!("replacing node {node} would destroy the local data of {owner}");
             let remedy = "upgrade such nodes in place, or move the data off each one first";
             report.add(Obstacle::new(Kind::LosesData, object, &because, remedy), &[]);
         };
@@ -194,7 +194,8 @@ impl Upgrade<'_> {
                 if own.any(|volume| volume.is_host_path || !volume.is_reached_from(&labels))
                     || (is_on_host && database.is_some() && !pod.is_of("Node"))
                 {
-                    lose(database.unwrap_or_else(|| pod.key.to_string()), &pod.key.name, name);
+                    let owner = format!("pod {}", pod.key.name);
+                    lose(database.unwrap_or_else(|| pod.key.to_string()), &owner, name);
                 }
             }
         }

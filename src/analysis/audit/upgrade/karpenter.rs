@@ -10,6 +10,7 @@ use crate::analysis::drain::longhorn;
 use crate::api::moves::ANCHOR_LABEL;
 use crate::api::node_pool::POOL_LABEL;
 use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::steps::{Label, Step};
 
 pub(super) fn add_obstacles(
     view: &View<'_>,
@@ -32,7 +33,7 @@ pub(super) fn add_obstacles(
             Some(budget) => (
                 budget.key().to_string(),
                 budget.refusal(Some(&pod.key.name)),
-                "drain this node by hand",
+                "drain this node by hand. Its cordon lets an operator move the pod",
             ),
             None if pod.template.mobility.blocks_karpenter => (
                 database.clone().or_else(|| owner_of(pod)).unwrap_or_else(|| pod.key.to_string()),
@@ -42,12 +43,13 @@ pub(super) fn add_obstacles(
             None => continue,
         };
         let node = view.nodes().name(node);
-        let because = format!("{cause}, so Karpenter does not start to drain {node}");
-        let remedy = format!(
-            "{change}, or set spec.template.spec.terminationGracePeriod in the NodePool {name}. \
-             Karpenter then drains the node, and deletes the pods that are left after that time"
+        let because = format!("{cause}. Karpenter then does not start to drain node {node}");
+        let grace = format!(
+            "set spec.template.spec.terminationGracePeriod in the NodePool {name}. Karpenter then \
+             drains the node, and deletes the pods that are left after that time"
         );
-        let obstacle = Obstacle::new(Kind::MayBlock, object, &because, &remedy);
+        let obstacle = Obstacle::new(Kind::MayBlock, object, &because, "")
+            .fixed_by(vec![Step::manual(change).adding(Label::Or, [grace])]);
         let is_of_longhorn = longhorn::is_instance_manager(pod);
         report.add(Obstacle { database, is_of_longhorn, ..obstacle }, &[]);
     }

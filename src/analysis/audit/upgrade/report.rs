@@ -7,9 +7,7 @@ use serde::Serialize;
 use crate::analysis::drain::DrainedNode;
 use crate::analysis::present::Present;
 use crate::model::{Place, Str};
-use crate::steps::Command;
-
-pub(super) const SEE_AUDIT: &str = "see what the audit advises";
+use crate::steps::{Command, Step, summary};
 
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -65,6 +63,9 @@ pub(crate) struct Obstacle {
     pub database: Option<String>,
     pub because: String,
     pub remedy: String,
+    /// What `remedy` is the text of.
+    #[serde(skip)]
+    pub steps: Vec<Step>,
     /// The command of Quorate that says more.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<Command>,
@@ -83,6 +84,9 @@ pub(crate) struct Obstacle {
     pub is_unjudged: bool,
     #[serde(skip)]
     pub is_of_longhorn: bool,
+    /// Whether the drain of the last node in `order` is blocked without the others too.
+    #[serde(skip)]
+    pub is_in_any_order: bool,
 }
 
 /// The kinds of obstacles to an upgrade, the worst first.
@@ -106,23 +110,18 @@ impl Kind {
 impl Obstacle {
     pub(super) fn new(kind: Kind, object: String, because: &str, remedy: &str) -> Self {
         let database = (!kind.is_of_drain()).then(|| object.clone());
-        Self {
-            kind,
-            object,
-            database,
-            because: because.into(),
-            remedy: remedy.into(),
-            ..Self::default()
-        }
+        Self { kind, object, database, because: because.into(), ..Self::default() }
+            .fixed_by(vec![Step::manual(remedy)])
+    }
+
+    pub(super) fn fixed_by(self, steps: Vec<Step>) -> Self {
+        Self { remedy: summary(&steps), steps, ..self }
     }
 
     /// An obstacle whose remedy only the audit knows.
     pub(super) fn of_audit(kind: Kind, object: String, because: &str) -> Self {
-        Self::new(kind, object, because, SEE_AUDIT).with_audit()
-    }
-
-    pub(super) fn with_audit(self) -> Self {
-        Self { command: Some(Command::quorate("audit --verbose")), ..self }
+        let command = Some(Command::quorate("audit --verbose"));
+        Self { command, ..Self::new(kind, object, because, "see what the audit advises") }
     }
 }
 

@@ -6,7 +6,7 @@ use super::super::blocked_nodes::{Blocked, findings};
 use super::super::remedies::Remedies;
 use super::hazards::must_serve;
 use super::moving::{Rollout, belongs_to_node};
-use super::report::SEE_AUDIT;
+
 use super::{Kind, Obstacle, UpgradeReport};
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::{
@@ -18,7 +18,7 @@ use crate::analysis::words;
 use crate::model::Str;
 use crate::placement::GroupStanding;
 use crate::snapshot::{NodeIndex, PodInfo};
-use crate::steps::Command;
+use crate::steps::{Command, Label, Step};
 
 /// How long a node is assumed to be down for its upgrade. The simulator's timelines assume the
 /// same.
@@ -168,25 +168,23 @@ impl Rollout<'_> {
             // No new node has the volume that was lost.
             let mut losses = report.obstacles.iter().filter(|it| it.kind == Kind::LosesData);
             if let Some(loss) = losses.find(|it| it.database == obstacle.database) {
-                obstacle.remedy.clone_from(&loss.remedy);
+                return obstacle.fixed_by(loss.steps.clone());
             }
-        } else if are_crowded {
-            obstacle.because += ". An earlier drain has put several of them on this node";
-            obstacle
-                .remedy
-                .extend(fit_apart.then_some(", or give them required anti-affinity for hosts"));
-        } else {
-            obstacle.because = blocked.drain.because;
-            obstacle.remedy = match finding.remedy.text {
-                text if text.is_empty() => SEE_AUDIT.to_owned(),
-                text if finding.remedy.commands.is_empty() || today.has_example_nodes() => {
-                    return Obstacle { remedy: text, ..obstacle };
-                }
-                text => format!("{text}. The audit has the command"),
-            };
-            return obstacle.with_audit();
+            return obstacle;
         }
-        obstacle
+        if are_crowded {
+            obstacle.because += ". An earlier drain has put several of them on this node";
+            let rule = fit_apart.then_some("give them required anti-affinity for hosts");
+            return obstacle.fixed_by(vec![Step::manual(MAKE_ROOM).adding(Label::Or, rule)]);
+        }
+        let steps = remedies.printable(&finding.remedy.steps);
+        let has_more = steps.is_empty() || steps.iter().any(|step| !step.commands.is_empty());
+        let command = has_more.then(|| match &obstacle.database {
+            Some(group) => Command::quorate("fix").operand(words::database(group)),
+            None => Command::quorate("audit --verbose"),
+        });
+        let because = blocked.drain.because;
+        Obstacle { because, command, is_in_any_order: true, ..obstacle.fixed_by(steps) }
     }
 
     /// Returns the pods that had a node before the upgrade, and have none now.
@@ -212,12 +210,13 @@ fn add_stops(
         } else if stops && !must_serve(group) {
             report.interrupted.insert(name);
         } else if let Some(needed) = drain.stopped_by.get(&name) {
-            let because = format!("it needs {needed}, which the drain stops");
-            let remedy = format!("first make sure that {needed} survives the drain");
+            let needed = report.now.names.short(needed);
+            let because = format!("the database depends on {needed}, which would go down");
+            let remedy = format!("first give {needed} enough members to survive a drain");
             report.add(Obstacle::new(Kind::Stops, name, &because, &remedy), order);
         } else if stops {
-            let because = "the drain takes more members than it can lose";
-            let remedy = "have all members ready, with a PodDisruptionBudget that lets only one go";
+            let because = "the drain leaves it too few members";
+            let remedy = "get all members ready, and let its PodDisruptionBudget allow 1 eviction";
             report.add(Obstacle::new(Kind::Stops, name, because, remedy), order);
         } else if let Some(doubt) = doubt.filter(|_| must_serve(group)) {
             report.add(Obstacle::of_audit(Kind::MayStop, name, doubt), &[]);

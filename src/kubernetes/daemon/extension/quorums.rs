@@ -190,7 +190,7 @@ impl Quorum {
         let stops_without = match self.stops_without.as_slice() {
             _ if self.serves == "False" => "has no quorum now".to_owned(),
             [] if !self.not_known.is_empty() => "not known".to_owned(),
-            [] if self.can_lose == 0 => "any of its hosts".to_owned(),
+            [] if self.can_lose == 0 => "any one host".to_owned(),
             [] => "<none>".to_owned(),
             domains => any_of(domains, DOMAINS_SHOWN_MAX),
         };

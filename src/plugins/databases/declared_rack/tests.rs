@@ -1,28 +1,14 @@
 //! Tests of DeclaredRack: members of one rack may share a zone, those of two may not.
 
 use super::*;
-use crate::groups::{Catalogue, Preset};
+use crate::groups::Catalogue;
 use crate::plugins::databases::quorum_spread::QuorumSpread;
 use crate::plugins::fixture::{cluster, filter};
 use crate::snapshot::Snapshot;
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
-const PRESET: &str = "
-name: ring
-title: Ring
-parts:
-- name: dc
-  match: {matchLabels: {app: ring}}
-  cluster: cluster
-  rack: rack
-  rule: replicationFactor
-  replicationFactor: 3
-  needed: 2
-  why: copies of a range lie in different racks
-scheduler: {field: spec.schedulerName}
-defaultPlacement: none
-verified: {by: source, release: v1}
-";
+const PART: &str = "name: dc, cluster: cluster, rack: rack, rule: replicationFactor, \
+    replicationFactor: 3, needed: 2, why: copies of a range lie in different racks";
 
 fn host(name: &str, zone: &str) -> NodeBuilder {
     let labels = [("kubernetes.io/hostname", name), ("topology.kubernetes.io/zone", zone)];
@@ -30,7 +16,7 @@ fn host(name: &str, zone: &str) -> NodeBuilder {
 }
 
 fn member(name: &str, rack: &str) -> PodBuilder {
-    pod(name).labels(&[("app", "ring"), ("cluster", "c"), ("rack", rack)])
+    pod(name).labels(&[("app", "db"), ("cluster", "c"), ("rack", rack)])
 }
 
 fn ring(placed: impl IntoIterator<Item = PodBuilder>) -> Snapshot {
@@ -38,7 +24,7 @@ fn ring(placed: impl IntoIterator<Item = PodBuilder>) -> Snapshot {
     let nodes =
         zones.flat_map(|z| (0..2).map(move |n| host(&format!("{z}{n}"), &format!("zone-{z}"))));
     let mut snapshot = cluster(nodes, placed);
-    let preset = Preset::parse("ring", PRESET).unwrap();
+    let preset = crate::testing::preset(PART);
     snapshot.set_catalogue(Some(Catalogue::new(&[preset]).unwrap()));
     snapshot
 }

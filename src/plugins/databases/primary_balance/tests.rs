@@ -1,26 +1,13 @@
 //! Tests of PrimaryBalance.
 
 use super::*;
-use crate::groups::{Catalogue, Preset};
+use crate::groups::Catalogue;
 use crate::plugins::fixture::{Scored, cluster, score};
 use crate::snapshot::Snapshot;
 use crate::testing::{PodBuilder, node, pod};
 
-const PRESET: &str = "
-name: db
-title: Database
-parts:
-- name: all
-  match: {matchLabels: {app: db}}
-  cluster: cluster
-  role: {key: role, primary: [primary]}
-  initialPrimary: ordinal0
-  rule: nMinusOne
-  why: any one can go on
-scheduler: {field: spec.schedulerName}
-defaultPlacement: none
-verified: {by: source, release: v1}
-";
+const PART: &str = "name: all, cluster: cluster, role: {key: role, primary: [primary]}, \
+    initialPrimary: ordinal0, rule: nMinusOne, why: any one can go on";
 
 fn member(name: &str, cluster: &str) -> PodBuilder {
     pod(name).labels(&[("app", "db"), ("cluster", cluster)]).owner("StatefulSet", cluster)
@@ -29,7 +16,7 @@ fn member(name: &str, cluster: &str) -> PodBuilder {
 fn databases(placed: impl IntoIterator<Item = PodBuilder>) -> Snapshot {
     let nodes = ["a", "b", "c"].map(|name| node(name).labels(&[("kubernetes.io/hostname", name)]));
     let mut snapshot = cluster(nodes, placed);
-    let preset = Preset::parse("db", PRESET).unwrap();
+    let preset = crate::testing::preset(PART);
     snapshot.set_catalogue(Some(Catalogue::new(&[preset]).unwrap()));
     snapshot
 }

@@ -1,27 +1,15 @@
 //! Tests of QuorumPreemption.
 
 use super::*;
-use crate::groups::{Catalogue, PlacementPolicy, Preset};
+use crate::groups::{Catalogue, PlacementPolicy};
 use crate::plugins::fixture::cluster;
 use crate::plugins::preempted::{Preempted, preempt};
 use crate::snapshot::Snapshot;
 use crate::testing::{PodBuilder, node, pod};
 
-const PRESET: &str = "
-name: db
-title: Database
-parts:
-- name: all
-  match: {matchLabels: {app: db}}
-  cluster: cluster
-  role: {key: role, primary: [primary]}
-  initialPrimary: ordinal0
-  rule: majority
-  why: most members have to agree
-scheduler: {field: spec.schedulerName}
-defaultPlacement: none
-verified: {by: source, release: v1}
-";
+const PART: &str = "name: all, cluster: cluster, role: {key: role, primary: [primary]}, \
+    initialPrimary: ordinal0, rule: majority, why: most members have to \
+    agree";
 
 /// A member that requests all CPUs of a node.
 fn member(name: &str, cluster: &str) -> PodBuilder {
@@ -39,7 +27,7 @@ fn databases(placed: impl IntoIterator<Item = PodBuilder>) -> Snapshot {
         node.allocatable(&[("cpu", "4"), ("pods", "110")])
     });
     let mut snapshot = cluster(nodes, placed);
-    let preset = Preset::parse("db", PRESET).unwrap();
+    let preset = crate::testing::preset(PART);
     snapshot.set_catalogue(Some(Catalogue::new(&[preset]).unwrap()));
     snapshot
 }
@@ -93,7 +81,7 @@ fn a_policy_can_allow_that_a_database_stops() {
     (policy.metadata.name, policy.metadata.namespace) = ("cache".into(), "default".into());
     policy.spec.selector.match_labels = [("cluster".into(), "y".into())].into();
     policy.spec.preemption = Some(Preemption::Allow);
-    let catalogue = Catalogue::new(&[Preset::parse("db", PRESET).unwrap()]).unwrap();
+    let catalogue = Catalogue::new(&[crate::testing::preset(PART)]).unwrap();
     let (catalogue, refused) = catalogue.with_policies(&[policy], []);
     assert!(refused.is_empty(), "{refused:?}");
     snapshot.set_catalogue(Some(catalogue));

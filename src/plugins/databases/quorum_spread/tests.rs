@@ -10,15 +10,7 @@ use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 const ZONE: &str = "topology.kubernetes.io/zone";
 
 /// A preset for a database that needs a majority of its members.
-const PRESET: &str = "
-name: db
-title: Database
-parts:
-- {name: voters, match: {matchLabels: {app: db}}, cluster: cluster, rule: majority, why: raft}
-scheduler: {field: spec.schedulerName}
-defaultPlacement: none
-verified: {by: source, release: v1}
-";
+const PART: &str = "name: voters, cluster: cluster, rule: majority, why: raft";
 
 fn host(name: &str, zone: &str) -> NodeBuilder {
     node(name).labels(&[("kubernetes.io/hostname", name), (ZONE, zone)])
@@ -29,7 +21,7 @@ fn member(name: &str) -> PodBuilder {
 }
 
 pub fn known(mut snapshot: Snapshot) -> Snapshot {
-    let preset = Preset::parse("db", PRESET).unwrap();
+    let preset = crate::testing::preset(PART);
     snapshot.set_catalogue(Some(Catalogue::new(&[preset]).unwrap()));
     snapshot
 }

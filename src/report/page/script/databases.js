@@ -28,14 +28,16 @@ function standing(database, lost, stops, hosts) {
     if (doubt) return doubt;
     return { rank: 2, sign: "✓", kind: "runs", text: `loses ${units(lost)} and keeps running` };
   }
-  if (!isTolerant) return warning("can never lose a member");
+  if (!isTolerant) return warning("has no redundancy");
   if (stopsWithout.length > 0) {
     return { rank: 3, sign: "✗", kind: "exposed", text: `stops if ${cause(stopsWithout)} fails` };
   }
   if (hosts.length === 1) return warning("stops if the only host fails");
   if (doubt) return doubt;
-  if (canLose === 0 || database.ruleIsGuess) return warning(`can lose ${units(canLose)}`);
-  return { rank: 5, sign: "✓", kind: "runs", text: `can lose ${units(canLose)}` };
+  if (canLose === 0) return warning("has no redundancy now");
+  const text = `survives the loss of ${units(canLose)}`;
+  if (database.ruleIsGuess) return warning(text);
+  return { rank: 5, sign: "✓", kind: "runs", text };
 }
 
 /** The narrowest domain that stops it. Mostly, the wider ones that contain it do so too. */

@@ -3,53 +3,30 @@
 const FINDINGS_FIRST = 10;
 
 function drawFindings(root, findings, { places }) {
-  const create = ({ label, group, text, reason, outline, remedy }) => {
-    const about = element("p", { className: "about" }, group ?? "the cluster");
-    about.prepend(element("span", { className: `severity ${label}` }, label));
-    const parts = [about, element("p", null, sentence(text))];
-    if (reason !== null) parts.push(element("p", { className: "quiet" }, `Reason: ${reason}`));
-    parts.push(...(outline ? drawOutline(outline, remedy) : drawRemedy(remedy)));
-    const finding = element("div", { className: "finding" }, ...parts);
+  const create = ({ group, card, whole }) => {
+    const about = element("p", { className: "about" }, card.title);
+    const className = `severity ${card.level.toLowerCase()}`;
+    about.prepend(element("span", { className }, card.level));
+    const finding = element("div", { className: "finding" }, about, drawLines(card.lines));
+    if (whole) {
+      const steps = whole.lines.filter(({ label }) => !["Cause", "Impact", "In"].includes(label));
+      finding.append(fold("Steps and commands", () => [drawLines(steps)]));
+    }
     if (places.has(group)) finding.dataset.database = places.get(group);
     return [finding];
   };
   root.replaceChildren(...list("findings", findings, create, FINDINGS_FIRST));
 }
 
-/** A line for each move or change. The steps and their commands are folded. */
-function drawOutline({ lines, notes }, remedy) {
-  return [
-    numbered(lines, 1),
-    ...notes.map((note) => element("p", { className: "quiet" }, note)),
-    fold("Steps and commands", () => drawRemedy(remedy)),
-  ];
-}
-
-/** What to do, with one list of commands for all steps up to the next manual one. */
-function drawRemedy(remedy) {
-  const runs = [];
-  for (const step of remedy.steps.length > 0 ? remedy.steps : [remedy]) {
-    const last = runs.at(-1);
-    if (last && step.kind !== "manual" && last[0].kind !== "manual") last.push(step);
-    else if (step.text !== "") runs.push([step]);
-  }
-
-  return runs.flatMap((steps, index) => {
-    const texts = steps.map((step) => sentence(step.text));
-    const undo = steps.flatMap((step) => step.undo ?? []);
-    const lines = steps.flatMap((step) => step.commands).join(" &&\n");
-    const script = undo.length > 0 ? `${lines} ||\n{ ${undo.join("; ")}; false; }` : lines;
-    const about =
-      remedy.steps.length > 1
-        ? numbered(texts, runs.slice(0, index).flat().length + 1)
-        : element("p", { className: "quiet" }, texts[0]);
-    return script === "" ? [about] : [about, command(script)];
+/** The labelled lines of a finding, as in the terminal. */
+function drawLines(lines) {
+  const parts = lines.flatMap(({ label, number, texts }, index) => {
+    const text = (number === null ? "" : `${number}. `) + texts.join("\n");
+    const value = element("dd", null, label === "Run" || label === "More" ? command(text) : text);
+    const isNew = lines[index - 1]?.label !== label || (label === "Or" && (number ?? 1) === 1);
+    return isNew ? [element("dt", { className: label }, label), value] : [value];
   });
-}
-
-function numbered(texts, start) {
-  const items = texts.map((text) => element("li", null, text));
-  return element("ol", { className: "steps", start }, ...items);
+  return element("dl", { className: "lines" }, ...parts);
 }
 
 /** How to make all moves of a plan. */

@@ -78,11 +78,6 @@ function capital(text) {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** Starts with a capital letter and ends with a full stop. */
-function sentence(text) {
-  return capital(text) + (/[.:]$/.test(text) ? "" : ".");
-}
-
 /** `12 hosts in 6 racks and 3 zones.` */
 function size({ map, levels }) {
   const parts = levels.toReversed().map((level) => {

@@ -1,0 +1,308 @@
+//! The one layout of a finding: a title that stands alone, and then labelled lines.
+//!
+//! A sentence that has the problem, its cause and its remedy needs a second reading, and hides a
+//! warning in its middle. So each fact gets a line, and each risk comes before the first command.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::invocation::Invocation;
+use super::screen::{Screen, Tone};
+use crate::analysis::audit::{Finding, Severity};
+use crate::analysis::words::database;
+use crate::model::{Place, all_of, counted};
+use crate::steps::{
+    Action, Brief, Command, Label, Step, command_lines, hint_lines, in_one_block, printable,
+    sentence,
+};
+
+/// Where the text of a line starts, after the longest label.
+const INDENT: usize = 10;
+/// So many places of a finding are shown without `--verbose`.
+pub(super) const PLACES_SHOWN_MAX: usize = 3;
+const NAMES_SHOWN_MAX: usize = 4;
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(super) struct Card {
+    /// The severity, or the outcome of a forecast.
+    level: String,
+    #[serde(skip)]
+    tone: Tone,
+    title: String,
+    lines: Vec<Line>,
+    /// The name in the title, if other cards may differ from this one only by theirs.
+    #[serde(skip)]
+    subject: Option<(String, Vec<String>)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+struct Line {
+    label: Label,
+    /// The number of a step, if the fix has several.
+    number: Option<usize>,
+    /// A sentence, or the lines of commands or places, which are never wrapped.
+    texts: Vec<String>,
+}
+
+/// How much of a fix a card shows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Depth {
+    /// A line for each move. Without moves, it is the outline.
+    Moves,
+    /// A line for each move or change, without the steps that check, wait or prepare.
+    Outline,
+    Commands,
+}
+
+impl Card {
+    pub(super) fn new(level: &str, tone: Tone, title: impl Into<String>) -> Self {
+        Self { level: level.into(), tone, title: title.into(), lines: Vec::new(), subject: None }
+    }
+
+    /// What is wrong and where, with at most `most` places. The caller adds the fix.
+    pub(super) fn of(finding: &Finding, most: usize) -> Self {
+        let tone = match finding.severity {
+            Severity::Critical | Severity::High => Tone::Danger,
+            Severity::Medium => Tone::Warning,
+            Severity::Low | Severity::Info => Tone::Faint,
+        };
+        Self::new(&format!("{:?}", finding.severity), tone, &finding.title)
+            .say(Label::Cause, &finding.cause)
+            .say(Label::Impact, &finding.impact)
+            .places(&finding.places, "", most)
+            .places(&finding.changed_by, " (may change it)", most)
+    }
+
+    /// Lets [`merged`] merge cards with the same lines, if their titles have the same `facts`.
+    pub(super) fn about(self, name: &str, facts: impl IntoIterator<Item = String>) -> Self {
+        Self { subject: Some((name.to_owned(), facts.into_iter().collect())), ..self }
+    }
+
+    /// Adds a sentence, unless it is empty.
+    pub(super) fn say(self, label: Label, text: &str) -> Self {
+        self.line(label, None, Vec::from_iter((!text.is_empty()).then(|| sentence(text))))
+    }
+
+    pub(super) fn command(self, label: Label, line: impl Into<Option<String>>) -> Self {
+        self.line(label, None, Vec::from_iter(line.into()))
+    }
+
+    /// A line for each place, so that an editor or a terminal can open it.
+    pub(super) fn places(self, places: &[Place], note: &str, most: usize) -> Self {
+        let more = places.len().saturating_sub(most);
+        let more = (more > 0).then(|| format!("and {}", counted(more, "more place")));
+        let lines = places.iter().take(most).map(|place| format!("{place}{note}"));
+        self.line(Label::In, None, lines.chain(more).collect())
+    }
+
+    /// The fix in words. Commands that change a database are left to `quorate fix`.
+    pub(super) fn advise(self, steps: &[Step], group: Option<&str>, call: &Invocation) -> Self {
+        let has_more = |step: &Step| !only_reads(step) || step.brief != Brief::Text;
+        let Some(group) = group.filter(|_| steps.iter().any(has_more)) else {
+            return self.fix(Label::Fix, steps, Depth::Commands, call);
+        };
+        let flag = is_outlined(steps).then_some("--commands");
+        let command = Command::quorate("fix").args(flag).operand(database(group));
+        self.fix(Label::Fix, steps, Depth::Moves, call).command(Label::More, call.line(&command))
+    }
+
+    /// Adds the steps under `label`, which is `Fix` or `Or`, and their remarks around them.
+    pub(super) fn fix(
+        mut self,
+        label: Label,
+        steps: &[Step],
+        depth: Depth,
+        call: &Invocation,
+    ) -> Self {
+        let is_move = |step: &Step| matches!(step.brief, Brief::Move(_));
+        let only_moves = depth == Depth::Moves && steps.iter().any(is_move);
+        let steps = Vec::from_iter(steps.iter().filter(|it| !only_moves || is_move(it)).cloned());
+        let is_shown = |step: &Step| depth == Depth::Commands || step.brief != Brief::Omitted;
+        let is_numbered = steps.iter().filter(|step| is_shown(step)).count() > 1;
+        let mut count = 1..;
+        let number = |step| (is_numbered && is_shown(step)).then(|| count.next()).flatten();
+        let numbers = Vec::from_iter(steps.iter().map(number));
+
+        self = self.remarks(Label::Cause, &steps, &numbers);
+        let mut done = 0;
+        let mut is_warned = false;
+        for block in steps.chunk_by(|one, next| depth != Depth::Commands || in_one_block(one, next))
+        {
+            for (step, number) in block.iter().zip(&numbers[done..]).filter(|it| is_shown(it.0)) {
+                self = self.line(label, *number, vec![instruction(step, depth)]);
+            }
+            let line = |command: &Command| call.line(command);
+            let hints = block.iter().flat_map(|step| hint_lines(step, line));
+            let mut commands = command_lines(block, line);
+            commands.extend(hints.map(|hint| format!("# {hint}")));
+            commands.retain(|_| depth == Depth::Commands);
+            done += block.len();
+            let changes = !commands.is_empty() && !block.iter().all(only_reads);
+            if (changes || done == steps.len()) && !std::mem::replace(&mut is_warned, true) {
+                self = self.remarks(Label::Risk, &steps, &numbers);
+            }
+            if changes {
+                self = self.line(Label::Run, None, commands);
+            } else if !commands.is_empty() {
+                let all = block.iter().flat_map(|step| &step.commands);
+                self = all.fold(self, |card, command| card.command(Label::More, line(command)));
+            }
+        }
+        self.remarks(Label::Or, &steps, &numbers)
+    }
+
+    /// Each different sentence with this label, after the numbers of the steps that have it.
+    fn remarks(mut self, label: Label, steps: &[Step], numbers: &[Option<usize>]) -> Self {
+        let mut found: Vec<(&String, &Step, Vec<usize>)> = Vec::new();
+        for (step, number) in steps.iter().zip(numbers) {
+            for (_, text) in step.parts.iter().filter(|part| part.0 == label) {
+                match found.iter_mut().find(|(known, ..)| *known == text) {
+                    Some((.., numbers)) => numbers.extend(number),
+                    None => found.push((text, step, Vec::from_iter(*number))),
+                }
+            }
+        }
+        // What a move destroys matters more than a taint that prepares it.
+        found.sort_by_key(|(_, step, _)| step.brief == Brief::Omitted);
+        let mut previous = &Vec::new();
+        for (text, _, numbers) in &found {
+            let is_new = !numbers.is_empty() && (numbers != previous || label == Label::Or);
+            let word = if numbers.len() == 1 { "Step" } else { "Steps" };
+            let steps = format!("{word} {}: ", all_of(numbers, usize::MAX));
+            previous = numbers;
+            self = self.say(label, &(if is_new { steps } else { String::new() } + &sentence(text)));
+        }
+        self
+    }
+
+    fn line(mut self, label: Label, number: Option<usize>, texts: Vec<String>) -> Self {
+        self.lines.extend((!texts.is_empty()).then_some(Line { label, number, texts }));
+        self
+    }
+
+    /// The title and the lines that are sentences, as one paragraph.
+    pub(super) fn paragraph(&self) -> String {
+        let lines = self.lines.iter().filter(|line| !line.is_verbatim());
+        let lines = lines.map(|line| format!(" {:?}: {}", line.label, line.texts.concat()));
+        sentence(&self.title) + &lines.collect::<String>()
+    }
+
+    pub(super) fn text(&self, screen: &Screen) -> String {
+        let title = screen.wrap("", &format!("{}: {}", self.level, self.title));
+        let (level, title) = title.split_at(title.find(':').map_or(0, |colon| colon + 1));
+        let title = screen.paint(Tone::Headline, title.trim_end());
+        let mut text = format!("{}{title}\n", screen.paint(self.tone, level));
+        let mut previous = None;
+        for line in &self.lines {
+            // Each alternative has its label, but the steps of one alternative share it.
+            let is_other = line.label == Label::Or && line.number.is_none_or(|number| number == 1);
+            text += &line.text(previous != Some(line.label) || is_other, screen);
+            previous = Some(line.label);
+        }
+        text
+    }
+}
+
+impl Line {
+    fn is_verbatim(&self) -> bool {
+        matches!(self.label, Label::In | Label::Run | Label::More)
+    }
+
+    fn text(&self, has_label: bool, screen: &Screen) -> String {
+        let label = if has_label { format!("  {:?}:", self.label) } else { String::new() };
+        let tone = if self.label == Label::Risk { Tone::Danger } else { Tone::Faint };
+        let painted = if has_label { screen.paint(tone, &label) } else { String::new() };
+        let start = format!("{painted}{:1$}", "", INDENT - label.len());
+        let lines = |indent: usize| {
+            let lines = self.texts.iter().map(|it| format!("{:indent$}{}\n", "", printable(it)));
+            lines.collect::<String>()
+        };
+        if !self.is_verbatim() {
+            let number = self.number.map(|number| format!("{number}. ")).unwrap_or_default();
+            let text = screen.wrap(&" ".repeat(INDENT + number.len()), &self.texts.concat());
+            format!("{start}{number}{}", text.trim_start_matches(' '))
+        } else if self.label == Label::Run && self.texts.len() > 1 {
+            // A block is pasted by whole lines, which must not have a label.
+            let is_hint = self.texts.iter().all(|it| it.starts_with('#'));
+            let label = if is_hint {
+                "  Run:    (only if you are sure, and without the #)"
+            } else {
+                "  Run:"
+            };
+            format!("{}\n{}", screen.paint(tone, label), lines(4))
+        } else {
+            start + lines(INDENT).trim_start_matches(' ')
+        }
+    }
+}
+
+/// Merges the cards that differ only in their subject, and those that have the same title.
+pub(super) fn merged(cards: impl IntoIterator<Item = Card>) -> Vec<Card> {
+    let alike = by_key(cards, |card| {
+        let lines = card.lines.iter().filter(|line| line.label != Label::More).cloned();
+        Some((card.level.clone(), card.subject.clone()?.1, Vec::from_iter(lines)))
+    });
+    let cards = alike.map(|(mut card, others)| {
+        let others = others.into_iter().filter(|other| other.title != card.title);
+        let names = all_of(others.filter_map(|it| Some(it.subject?.0)), NAMES_SHOWN_MAX);
+        let place = card.lines.iter().take_while(|line| line.label < Label::In).count();
+        let mut rest = card.lines.split_off(place);
+        let same = if names.is_empty() { names } else { format!("the same is true of {names}") };
+        card = card.say(Label::Impact, &same);
+        card.lines.append(&mut rest);
+        card
+    });
+    let namesakes = by_key(cards, |card| Some((card.level.clone(), card.title.clone())));
+    let join = |mut card: Card, mut other: Card| {
+        other.lines.retain(|line| !card.lines.contains(line));
+        let has_own_fix = other.lines.iter().any(|line| line.label >= Label::Fix);
+        let facts = card.lines.iter().take_while(|line| has_own_fix || line.label < Label::Fix);
+        let place = facts.count();
+        card.lines.splice(place..place, other.lines);
+        card
+    };
+    namesakes.map(|(card, others)| others.into_iter().fold(card, join)).collect()
+}
+
+/// Each first card with a key, and the later ones with that key. A card without a key is alone.
+fn by_key<K: Ord>(
+    cards: impl IntoIterator<Item = Card>,
+    key: impl Fn(&Card) -> Option<K>,
+) -> impl Iterator<Item = (Card, Vec<Card>)> {
+    let mut all: Vec<(Card, Vec<Card>)> = Vec::new();
+    let mut places = BTreeMap::new();
+    for card in cards {
+        let place = key(&card).map_or(all.len(), |key| *places.entry(key).or_insert(all.len()));
+        match all.get_mut(place) {
+            Some((_, others)) => others.push(card),
+            None => all.push((card, Vec::new())),
+        }
+    }
+    all.into_iter()
+}
+
+/// The cards, each after an empty line.
+pub(super) fn text<'a>(cards: impl IntoIterator<Item = &'a Card>, screen: &Screen) -> String {
+    cards.into_iter().map(|card| format!("\n{}", card.text(screen))).collect()
+}
+
+/// Whether the steps are longer than their outline.
+pub(super) fn is_outlined(steps: &[Step]) -> bool {
+    steps.iter().any(|step| step.brief != Brief::Text)
+}
+
+fn instruction(step: &Step, depth: Depth) -> String {
+    let parts = step.parts.iter().filter(|part| part.0 == Label::Fix);
+    match &step.brief {
+        Brief::Move(line) if depth != Depth::Commands => sentence(line),
+        _ => Vec::from_iter(parts.map(|part| sentence(&part.1))).join(" "),
+    }
+}
+
+fn only_reads(step: &Step) -> bool {
+    match &step.action {
+        Action::Manual { hints } => hints.is_empty(),
+        action => matches!(action, Action::Inspect | Action::Wait { .. }),
+    }
+}
