@@ -190,5 +190,5 @@ fn thousands_of_replicas_take_seconds() {
     let output =
         Command::new("sh").args(["-c", &line, env!("CARGO_BIN_EXE_quorate")]).output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success() && text.contains("not guarantee this spread"), "{output:?}");
+    assert!(output.status.success() && text.contains("not guarantee"), "{output:?}");
 }

@@ -199,9 +199,11 @@ fn a_drain_shows_that_the_operator_first_replaces_the_primary() {
 #[test]
 #[ignore = "needs an optimized build"]
 fn a_drain_can_gate_an_upgrade() {
-    run("what-if drain a1 a2 --demo", &[]).exits(0).says("shop/queue/nodes may stop");
+    run("what-if drain a1 a2 --demo", &[]).exits(0).says("shop/queue may stop");
     run("what-if drain a1 a2 --demo --fail-on stop", &[]).exits(1);
-    run("what-if drain b1 b2 b3 b4 --demo --fail-on stop", &[]).exits(1).says("pxc would stop");
+    run("what-if drain b1 b2 b3 b4 --demo --fail-on stop", &[])
+        .exits(1)
+        .says("billing/ledger would stop");
     run("what-if drain c3 --demo --fail-on stop,blocked", &[]).exits(0);
 
     let blocked = "what-if drain ip-11 --snapshot tests/data/cases/03-cnpg-single/dump.json";

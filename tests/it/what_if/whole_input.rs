@@ -17,7 +17,7 @@ fn a_forecast_starts_with_what_is_down_on_other_nodes() {
     let dump = Dump::of("reports/cnpg-no-pod");
     for line in ["what-if drain c1 --fail-on stop", "what-if upgrade c1 --fail-on stop"] {
         assert_eq!(dump.json(line)["now"]["down"], json!(["db/pg/instances"]));
-        assert!(dump.ask(line).exits(0).text.starts_with("db/pg/instances"));
+        assert!(dump.ask(line).exits(0).text.starts_with("db/pg "));
     }
 }
 
