@@ -90,7 +90,7 @@ fn the_hold_of_a_finished_move_stays_although_the_claim_is_older_than_its_pod() 
     let data = claim("data-0").class("disks").selected("a1").bound_to("disk").version("10");
     site.see(Event::upsert(data.with(|it| it.metadata.creation_timestamp = created).build()));
     let mut pod = site.api.pods().find(|it| it.metadata.name == "db-0").unwrap().clone();
-    pod.status.nominated_node_name = "a1".into();
+    (pod.status.nominated_node_name, pod.metadata.creation_timestamp) = ("a1".into(), site.ago(0));
     let event = site.api.update(pod);
     site.see(event);
     site.change_leader();
