@@ -200,14 +200,17 @@ fn the_page_has_the_marks_the_order_and_the_moves_of_the_terminal() {
         let text = String::from_utf8(run("-o=text")).unwrap();
         let rows = text.lines().skip(1).filter(|line| line.starts_with(is_shown));
         let rows = Vec::from_iter(rows.filter(|line| !line.ends_with(':')));
-        assert_eq!(shown.len(), rows.len(), "{shown:?} {text}");
-        for (shown, row) in shown.iter().zip(rows) {
+        let mut rest = shown.iter().peekable();
+        for row in rows {
             let expected = match row.split_once(": ") {
                 Some((level, title)) => format!("{level}{title}"),
                 None => row.split(' ').take(2).collect(),
             };
-            assert!(shown.starts_with(&expected), "{shown}: {row}");
+            assert!(rest.next().is_some_and(|it| it.starts_with(&expected)), "{shown:?} {text}");
+            // The page has a row for each part, also if the terminal has one for all.
+            while rest.next_if(|it| it.starts_with(&format!("{expected}/"))).is_some() {}
         }
+        assert_eq!(rest.next(), None, "{text}");
     }
     assert_eq!(browser.errors, [""; 0]);
 }
