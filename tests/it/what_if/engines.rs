@@ -219,7 +219,7 @@ fn ceph_has_the_rule_of_its_weakest_pool_or_no_verdict() {
             dump.ask("fix db/db").says("set failureDomain: zone");
         } else if kind == "CephClient" {
             dump.ask("what-if drain a2").says("db/db/osd may stop");
-            dump.ask("plan").says("It might stop");
+            dump.ask("plan").says("may be at risk");
         }
     }
 }
