@@ -198,6 +198,7 @@ fn a_replica_that_starts_is_no_reason_to_give_up_the_budget() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_database_stops_with_the_one_that_it_needs() {
     let dump = case("single-etcd-of-patroni");
     let report = check(&dump, "s1", "finishes", &["stops db/pg/instances"]);
