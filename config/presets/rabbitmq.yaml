@@ -30,7 +30,7 @@ parts:
         rabbitmq/rabbitmq-website, kubernetes/operator/troubleshooting-operator.md, "Recreate a Node";
         https://github.com/rabbitmq/cluster-operator/issues/1957
       caution: >-
-        The move deletes the classic queues of the member, with their messages. Afterwards, run rabbitmq-streams
+        The messages in this member's classic queues are lost. Afterwards, run rabbitmq-streams
         add_replica for each stream
       cautionForFirst: >-
         As member 0, it returns as a cluster of its own, and loses what clients send to it until it joins

@@ -190,9 +190,9 @@ fn scheduler_names(unserved: &BTreeMap<Str, Vec<PodKey>>) -> AdvisedCheck {
 }
 
 fn start_scheduler() -> Step {
-    let other = "do without it, by the runbook of the alert QuorateNotScheduling. Editing \
-                 schedulerName in the pod template would restart healthy members";
-    Step::manual("start the scheduler").adding(Label::Or, [other])
+    let other = "to start them without Quorate, see docs/runbooks/QuorateNotScheduling.md. \
+                 Editing schedulerName instead would restart healthy members";
+    Step::manual("install the scheduler, or repair its Deployment").adding(Label::Or, [other])
 }
 
 fn add_extender() -> String {

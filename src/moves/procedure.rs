@@ -137,7 +137,7 @@ impl Procedure<'_> {
         };
         let volume = match self.planned.new_volumes {
             _ if !pod.has_claims() || self.has_unknown_volumes() => "",
-            true => ", with an empty volume",
+            true => ", onto a new, empty volume",
             false => ", with the same volume",
         };
         Brief::Move(format!("{verb} pod {} {place}{how}{volume}", pod.key.name))
@@ -204,17 +204,17 @@ impl Procedure<'_> {
         let name = &pod.key.name;
         let doubt = self.group.gaps.iter().find(|gap| matches!(gap, Gap::Copies(_)));
         let is_kept = self.granted().is_some_and(|grant| grant.volumes().next().is_some());
-        let kept = if is_kept { " (its old volume is kept)" } else { "" };
-        let lost = if pod.has_claims() { "its claim" } else { "its data" };
+        let kept = if is_kept { " (the old volume is kept, unused)" } else { "" };
+
         let loss = match doubt {
             _ if !self.planned.new_volumes => (!pod.has_claims())
                 .then(|| format!("pod {name} has no claim, so it loses any data on its node")),
             _ if self.replacement().is_some_and(|procedure| procedure.moves_data) => None,
             Some(gap) => Some(format!(
-                "pod {name} loses {lost}{kept}. The others may have no copy, because {gap}. Check \
+                "pod {name} starts empty{kept}. The others may have no copy, because {gap}. Check \
                  that first, or the database loses data"
             )),
-            None => Some(format!("pod {name} loses {lost}, and copies what the others have{kept}")),
+            None => Some(format!("pod {name} starts empty and copies from the others{kept}")),
         };
 
         let restrictions = self.planned.restrictions.iter().filter(|it| match it {
@@ -487,9 +487,7 @@ fn limited(mut step: Step) -> Step {
 pub(crate) fn closing_steps(nodes: &[Str]) -> [Step; 2] {
     let [close, open] = Step::taint(nodes);
     let names = all_of(nodes, NODES_NAMED_MAX);
-    let close =
-        close.adding(Label::Risk, [format!("during the move, a taint keeps new pods off {names}")]);
-    [close, open]
+    [close.adding(Label::Risk, [format!("the move closes node {names} to new pods")]), open]
 }
 
 /// Appends a warning, if there is one, to a text as a new sentence.

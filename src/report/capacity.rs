@@ -156,7 +156,7 @@ pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> 
     let pods = if is_rebuild { "them" } else { "the lost pods" };
     let is_unsafe = plan.is_safe == Some(false) && plan.first_pending.is_none();
     let fix = match is_unsafe {
-        true => format!("{} to place {pods}.", action(plan)),
+        true => format!("{} in that case, as the table shows.", action(plan)),
         false => nodes_verdict(plan, pods),
     };
     if !is_rebuild && plan.is_safe == Some(true) && plan.nodes() == 0 {
@@ -165,7 +165,7 @@ pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> 
         return format!("\n{}{}", screen.wrap("", &fix), nodes_table(plan, screen));
     }
     let title = match is_rebuild {
-        true => "if the nodes are lost for good, the stranded pods need new volumes",
+        true => "if the nodes never came back, these pods would need new volumes",
         false => "the lost pods cannot be placed safely",
     };
     let card = Card::new("Afterwards", Tone::Warning, title)
@@ -190,7 +190,7 @@ fn reason(obstacle: &Obstacle) -> String {
         Obstacle::NoDatabase => "the pods are no database that Quorate knows".to_owned(),
         Obstacle::Fragile => "a database has no redundancy".to_owned(),
         Obstacle::TooFewDomains { level } => {
-            format!("there are too few {}s for a database to survive the loss of one", word(level))
+            format!("too few {0}s are left, so losing another {0} stops a database", word(level))
         }
         Obstacle::Unlabelled { level } => format!("some nodes have no label {level}"),
     }

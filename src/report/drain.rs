@@ -107,7 +107,7 @@ pub(super) fn unknown_returns(pods: &BTreeMap<String, String>) -> impl Iterator<
     by_reason(pods).map(|(reason, pods)| {
         let title = format!("{} may not start again", all_of(pods, NAMES_SHOWN_MAX));
         let card = Card::new("Unknown", Tone::Warning, title).say(Label::Cause, reason);
-        card.say(Label::Fix, "get each new pod ready before you drain the next node")
+        card.say(Label::Fix, "check that each new pod is ready before you drain the next node")
     })
 }
 
@@ -121,8 +121,8 @@ fn by_reason<'a, R: Ord>(
 
 pub(super) fn unknown_budgets_text(databases: &BTreeSet<String>, screen: &Screen) -> String {
     let text = format!(
-        "Not checked: the PodDisruptionBudgets that an operator creates for {}. To check them, use \
-         the cluster or its dump.",
+        "Not checked: the PodDisruptionBudgets that an operator creates for {}. Quorate sees them \
+         only in a running cluster.",
         all_of(databases, NAMES_SHOWN_MAX)
     );
     if databases.is_empty() { String::new() } else { format!("\n{}", screen.wrap("", &text)) }

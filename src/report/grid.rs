@@ -116,8 +116,8 @@ pub fn grid(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Scr
         text += &format!("{} {}\n", screen.paint(tone, mark), line.trim_end());
     }
     if columns.rows.iter().flat_map(BTreeMap::values).any(|cell| cell.down > 0) {
-        text +=
-            &format!("{indent}{}\n", screen.paint(Tone::Faint, &format!("{DOWN} member is down")));
+        let legend = format!("● member is up, {DOWN} member is down");
+        text += &format!("{indent}{}\n", screen.paint(Tone::Faint, &legend));
     }
     text
 }

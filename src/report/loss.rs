@@ -19,7 +19,7 @@ const NAMES_SHOWN_MAX: usize = 3;
 /// The number of reasons that are shown for one outcome.
 const REASONS_SHOWN_MAX: usize = 3;
 const ASSUMPTIONS_SHOWN_MAX: usize = 20;
-const WAIT: &str = "wait for the lost nodes to come back";
+const WAIT: &str = "after such a failure, bring the lost nodes back";
 const TAINT: &str = "once the lost node is surely powered off, taint it as out-of-service. Until \
                      then, pods of StatefulSets and pods with volumes do not move";
 

@@ -225,8 +225,7 @@ impl Overview<'_> {
         let mut text = format!("Checked {}.", checked.join(" and "));
         if risk.groups > 0 && !self.report.health.has_example_nodes {
             text += &format!(
-                " {:.1} % of the possible two-host failures would stop a database. Databases \
-                 without redundancy are not counted.",
+                " Of all pairs of hosts, {:.1} % would stop a replicated database if both failed.",
                 risk.p_any_lost_two_hosts * 100.0
             );
         }

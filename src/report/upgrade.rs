@@ -50,7 +50,7 @@ pub(crate) fn upgrade_text(
         (&first.interrupted, "would be down during a restart"),
         (&first.wiped, "would restart with empty members, because the data is in an emptyDir"),
         (&first.deleted_pods, "would be deleted for good, for lack of a controller"),
-        (&first.pending_pods, "may stay Pending, depending on the order of the drains"),
+        (&first.pending_pods, "may stay Pending after a drain"),
     ];
     for (all, what) in lists.into_iter().filter(|(all, _)| !all.is_empty()) {
         let all = all_of(all.iter().map(|name| names.short(name)), most);
@@ -64,12 +64,12 @@ pub(crate) fn upgrade_text(
     if let Some((second, platform)) = second.zip(report.replacing_platform) {
         let same = format!("The result is the same if {platform} replaces the nodes.");
         let also = Some(effects(second)).filter(|it| *it != effects(first)).unwrap_or_default();
-        let other = format!("{} {also}", outcome(second));
+        let other = format!("For comparison: {} {also}", outcome(second));
         let is_same = second.replace && also.is_empty();
         text += &paragraph(if is_same && second.outcome == first.outcome { &same } else { &other });
         text += &obstacles_text(second, &first.obstacles, most, invocation, screen);
     }
-    let gates = "The exit code judges only the reboot, unless you add --replace.";
+    let gates = "The exit code is about rebooting. Add --replace to make it about replacing.";
     let notes = (first.replace != report.replace).then_some(gates).into_iter().chain(hint);
     let last = "This assumes that restarted pods recover, and that no blocked drain is forced.";
     text + "\n" + &notes.chain([last]).map(|note| screen.wrap("", note)).collect::<String>()
@@ -144,7 +144,7 @@ fn effects(report: &UpgradeReport, other: &str) -> String {
         Some(Kind::LosesData) => Some("Data would be lost."),
         Some(_) => Some("At least one database could stop."),
         None if report.interrupted.is_empty() => None,
-        None => Some("Some databases would be down for a restart."),
+        None => Some("At least one database would be down during its restart."),
     };
     let mut sentences = Vec::from_iter(harm.map(str::to_owned));
     sentences.extend(unknown_stops(&unknown(report), &report.now.names));

@@ -224,10 +224,9 @@ impl<'a> Findings<'a> {
         let title =
             format!("{most} databases would fail over at once if host {} failed", worst.node);
         let all = primaries.total;
-        let cause = format!("it has {most} of the {all} primaries, and {ideal} would be its share");
+        let cause = format!("it runs {most} of the {all} primaries. A fair share is {ideal}");
         self.add(Finding {
-            remedy: format!("switch {} of them over to members on other hosts", most - ideal)
-                .into(),
+            remedy: format!("switch {} primaries over to other hosts", most - ideal).into(),
             domains: vec![worst.node.clone()],
             ..Finding::about_cluster(Severity::Medium, FindingKind::PrimariesPileUp)
                 .saying(&title, &cause, "")
@@ -316,9 +315,10 @@ impl<'a> Findings<'a> {
         let cause =
             format!("{}, but the hosts of {pods} depend on {}", words::rule(group), first.name);
         let names = words::names(stops.iter().map(|stop| stop.domain));
-        let remedy = format!("move members to hosts that do not depend on {names}").into();
+        let text = format!("move members to hosts that do not depend on {names}");
+        let remedy = Step::inspect(text, Command::quorate("plan").operand(group.key.database()));
         let finding = Finding::about(group, Severity::High, FindingKind::QuorumInDeclaredDomain);
-        self.add_stops(group, &stops, Finding { remedy, ..finding }, [&cause, ""]);
+        self.add_stops(group, &stops, Finding { remedy: remedy.into(), ..finding }, [&cause, ""]);
     }
 
     /// Adds findings about the levels at which the failure of one domain stops the database.
@@ -468,7 +468,7 @@ fn one_domain_remedy(level: &str) -> String {
 }
 
 fn unknown_level(title: &str, cause: &str) -> Finding {
-    let remedy = "label the nodes, or name your own labels in a file for --infrastructure".into();
+    let remedy = "label the nodes, or list your own labels in --infrastructure FILE".into();
     let finding = Finding::about_cluster(Severity::Info, FindingKind::UnknownLevel);
     Finding { remedy, ..finding.saying(title, cause, "") }
 }

@@ -11,6 +11,7 @@ use crate::groups::suggests_database;
 use crate::model::{Place, Str, all_of, any_of, counted};
 use crate::placement::{Gap, GroupStanding};
 use crate::snapshot::View;
+use crate::steps::{Command, Step};
 
 const CHARTS_NAMED_MAX: usize = 6;
 pub(super) const LATE_BINDING: &str =
@@ -20,7 +21,7 @@ pub(super) const LATE_BINDING: &str =
 /// because Kustomize alone leaves a HelmRelease as it is.
 pub(super) fn render(gaps: &InputGaps) -> String {
     let command = |renderer: &Renderer| match renderer {
-        Renderer::Flux => "flux-local build all --enable-helm (or flate build all)",
+        Renderer::Flux => "flux-local build all --enable-helm",
         Renderer::ArgoCd => "argocd app manifests",
         Renderer::Helmfile => "helmfile template",
         Renderer::Kustomize => "kubectl kustomize --enable-helm",
@@ -33,8 +34,8 @@ pub(super) fn render(gaps: &InputGaps) -> String {
     } else if tools.contains(&Renderer::Flux) {
         tools.retain(|tool| ![Renderer::Kustomize, Renderer::Helm].contains(tool));
     }
-    let tools = any_of(tools.iter().map(command), usize::MAX);
-    format!("audit the cluster, or give --manifests the output of {tools}")
+    let tools = any_of(tools.iter().map(|tool| format!("`{}`", command(tool))), usize::MAX);
+    format!("audit the running cluster, or render the files with {tools} and audit the output")
 }
 
 pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) -> Finding {
@@ -55,10 +56,17 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
             format!("it is not known whether the new members of {name} have joined")
         }
         Gap::ScaledToZero(_) => format!("{name} may lack a part of its data"),
-        _ => format!("{name} may have weak points that Quorate cannot see"),
+        _ => format!("{name} could not be fully checked"),
+    };
+    let policy = Command::quorate("assumptions").operand(group.key.database());
+    let remedy = match (gap, group.operator.as_ref().filter(|it| it.nodes.is_empty())) {
+        (Gap::NoPrimary, Some(it)) => format!("repair its operator {}: it is down", it.name).into(),
+        (Gap::NoOperator, Some(it)) => format!("find out why {} is not ready", it.name).into(),
+        (Gap::Copies(_), _) => Step::inspect(remedy(view, gap), policy).into(),
+        _ => remedy(view, gap).into(),
     };
     let finding = Finding::about(group, severity, FindingKind::Incomplete);
-    Finding { remedy: remedy(view, gap).into(), ..finding.saying(&title, &gap.to_string(), "") }
+    Finding { remedy, ..finding.saying(&title, &gap.to_string(), "") }
 }
 
 fn of_input(severity: Severity, [title, cause, remedy]: [&str; 3], places: Vec<Place>) -> Finding {
@@ -110,8 +118,8 @@ pub(super) fn of_manifests(view: &View<'_>) -> impl Iterator<Item = Finding> {
     charts.sort_by_key(|(name, _)| !suggests_database(name));
     let charts = (!charts.is_empty()).then(|| {
         let names = all_of(charts.iter().map(|(name, _)| name), CHARTS_NAMED_MAX);
-        let title = format!("any databases in {names} are not checked");
-        let cause = "Quorate does not render charts and applications";
+        let title = format!("the charts of {names} were not read");
+        let cause = "Quorate does not render charts, so it cannot check any databases in them";
         let places = distinct(charts.iter().flat_map(|(_, places)| *places).cloned());
         of_input(Severity::Medium, [&title, cause, &render(gaps)], places)
     });
@@ -139,26 +147,18 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
         Gap::Dependency(_) => "if it runs in this cluster, name it in spec.dependsOn of a policy. \
                                Another namespace needs a ClusterPlacementPolicy"
             .to_owned(),
-        Gap::Copies(_) => "check the number of copies on the database, and state it with \
-                           spec.rule in a PlacementPolicy"
-            .to_owned(),
+        Gap::Copies(_) => "check this. Then state it in a PlacementPolicy".to_owned(),
         Gap::Roles(None) => "add --ask to this command, or to the one for the dump".to_owned(),
         Gap::Roles(Some(_)) => "ask again when all members run and answer".to_owned(),
-        Gap::Quorum | Gap::Setting(_) => {
-            "set spec.rule in a PlacementPolicy for these pods".to_owned()
-        }
+        Gap::Quorum | Gap::Setting(_) => "state its quorum rule in a PlacementPolicy".to_owned(),
         Gap::NoPrimary => "wait for the failover. If none comes, read the logs of the members and \
                            of their operator"
             .to_owned(),
         Gap::NoOperator | Gap::OperatorLost(_) => "first get its operator running again".to_owned(),
-        Gap::NoExampleNode => {
-            "audit the rendered manifests with the cluster or its dump".to_owned()
-        }
+        Gap::NoExampleNode => "audit these manifests with your cluster or its dump".to_owned(),
         Gap::NoPod(_) => "if it is not new, read its events and the log of its operator".to_owned(),
         Gap::NewMembers(_) => "repeat the audit when the new members are ready".to_owned(),
-        Gap::ScaledToZero(_) => {
-            "scale it up again, or delete the StatefulSet if it is not needed".to_owned()
-        }
+        Gap::ScaledToZero(_) => "scale the StatefulSet up, or delete it if it is unused".to_owned(),
         Gap::Overlay => render(&view.snapshot().gaps),
         Gap::Provisioner(_) => LATE_BINDING.to_owned(),
         Gap::Release => "check on the database that it has a copy in each zone".to_owned(),

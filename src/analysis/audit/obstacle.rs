@@ -8,7 +8,7 @@ use super::words;
 use crate::analysis::replay::{Progress, Replay};
 use crate::api::is_default_scheduler;
 use crate::framework::{Code, Framework, UNSUPPORTED_FIELDS};
-use crate::model::Str;
+use crate::model::{Str, counted};
 use crate::moves::{Members, crowded_members};
 use crate::placement::{GroupStanding, ZONE};
 use crate::plugins::node_needs::that_has;
@@ -112,7 +112,7 @@ impl Obstacle {
         let reasons: Vec<String> = reasons
             .iter()
             .take(REASONS_MAX)
-            .map(|(reason, nodes)| format!("{nodes} {reason}"))
+            .map(|(reason, nodes)| format!("{reason} on {}", counted(*nodes, "node")))
             .collect();
 
         let because = if reasons.is_empty() {

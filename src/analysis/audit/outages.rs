@@ -75,7 +75,7 @@ fn consequence(
         Some(old) if old.size == 0 => {
             return (Severity::Medium, format!("{name} has not started yet"), String::new());
         }
-        Some(old) => (&**old, ". That counts only the old members"),
+        Some(old) => (&**old, ". New members are not counted yet"),
         None => (group, ""),
     };
     let stops = Stops::of(group, domains);
@@ -126,7 +126,7 @@ fn advice(view: &View<'_>, reason: DownReason, members: &[&Member]) -> Step {
     let first = &members[0].pod.key;
     match reason {
         DownReason::NodeNotReady => Step::inspect(
-            format!("wait for {nodes} to come back, or see how to recover"),
+            format!("wait for {nodes} to return. The command below shows other ways"),
             Command::quorate("why").operand(first),
         ),
         DownReason::NodeMissing => {
@@ -174,7 +174,7 @@ fn find_missing(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
 fn find_uncreated(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
     if let Some(asker) = group.pods.absence.as_ref().map(|it| &it.asker) {
         return Step::inspect(
-            format!("find out why {} {} lacks pods", asker.kind, asker.name),
+            format!("find out why {} {} has not created its pods", asker.kind, asker.name),
             describe_asker(&group.key.namespace, asker),
         );
     }

@@ -38,10 +38,10 @@ pub(super) fn finding(
     let name = words::name(view.snapshot(), &group.key);
     let place = words::domain(&level.key, &domain);
     let title = format!("{name} will be at risk when all members are back");
-    let cause = format!("volumes will bring {} to {place}", words::share(group, members));
+    let cause = format!("{} must return to volumes in {place}", words::share(group, members));
     let impact = format!("it would then stop if {place} failed");
     Some(Finding {
-        remedy: Step::inspect("when all members are ready, see which moves help", plan).into(),
+        remedy: Step::inspect("once all members are ready, plan their moves", plan).into(),
         domains: vec![domain],
         ..Finding::about(group, Severity::Medium, FindingKind::QuorumInDomain)
             .saying(&title, &cause, &impact)

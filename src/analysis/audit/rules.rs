@@ -287,9 +287,9 @@ impl Remedies<'_> {
         hard: &str,
     ) -> Remedy {
         let word = words::level(level);
-        let risk = format!("this is only a preference, so members can still share a {word}");
-        let hard = format!("enforce the rule with {hard}. A member may then stay Pending");
-        let install = if self.has_leader { "" } else { "install the scheduler, and " };
+        let risk = format!("the new rule is soft, so members can still share a {word}");
+        let hard = format!("make the rule hard, with {hard}. A member may then stay Pending");
+        let install = if self.has_leader { "" } else { "install Quorate's scheduler, and " };
         let ours = format!("{install}set schedulerName: {OURS}");
         let is_barred =
             self.preset(group).is_some_and(|it| it.scheduler.none || it.scheduler.only_new);

@@ -35,9 +35,9 @@ impl Remedies<'_> {
         let nodes = self.snapshot.nodes().present().len();
         let pods = budget.pods() as usize;
         let missing = pods.div_ceil(allowed.max(1)).saturating_sub(nodes);
-        let add = (missing > 0).then(|| format!("add {}, and ", counted(missing, "node")));
+        let add = (missing > 0).then(|| format!("add {}. Then ", counted(missing, "node")));
         let add = add.unwrap_or_default();
-        let text = format!("{add}run at most {allowed} of the budget's {pods} pods on each node");
+        let text = format!("{add}spread these pods, with at most {allowed} on each node");
         let place = match budget.custom_owner() {
             Some(owner) => format!("Set that in the {} {}, which owns it", owner.kind, owner.name),
             None => "If an operator owns it, change the custom resource".to_owned(),
@@ -156,7 +156,7 @@ impl Remedies<'_> {
             return Step::inspect("bring back the missing members first", why).into();
         }
         if budget.is_waiting() {
-            return "wait until all its pods are healthy, or repair them".into();
+            return "repair the unhealthy pods, or wait until they recover".into();
         }
         if group.is_some_and(|group| group.is_tolerant() && group.availability.lost > 0) {
             return "first wait until all members are ready, or repair them".into();

@@ -33,9 +33,9 @@ pub(super) fn finding(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Find
     let name = words::name(view.snapshot(), &group.key);
     let outage = group.definition.terms.outage.would();
     let spot = words::names(nodes.iter().copied());
-    let title = format!("{name} {outage} if the cloud took back {spot}");
+    let title = format!("{name} {outage} if the cloud reclaimed spot nodes {spot}");
     let pods = words::names(on_spot.iter().map(|member| &member.pod.key.name));
-    let cause = format!("its members on spot nodes ({pods}) can all go at once");
+    let cause = format!("these nodes can all go at once, and they run {pods}");
     Some(Finding {
         remedy: format!(
             "use node affinity to keep at least {} off nodes labelled {key}={value}",

@@ -20,11 +20,11 @@ pub(crate) const KEEPS_BUDGET: &str =
     "With its default node-drain-policy, Longhorn then blocks the drain";
 
 pub(crate) fn remedy() -> Step {
-    let policy = "if the disks will survive the maintenance, first set node-drain-policy to \
+    let policy = "if the nodes keep their disks, set Longhorn's node-drain-policy to \
                   allow-if-replica-is-stopped";
-    Step::manual("add a Longhorn replica on another node (not possible with strict-local)")
+    Step::manual(policy)
         .adding(Label::Risk, ["do not delete Longhorn's PodDisruptionBudget. It protects the data"])
-        .adding(Label::Or, [policy])
+        .adding(Label::Or, ["migrate the data to Longhorn volumes with 2 replicas"])
 }
 
 /// What the PersistentVolumes show about the copies of Longhorn's volumes.

@@ -295,7 +295,7 @@ fn proposals(
         let full = full.take();
         let node = full.into_iter().find(|node| room::can_be_freed(question, pod, *node, replay));
         let there = node.and_then(|node| ask(&[node].into_iter().collect()).into_iter().next());
-        let text = "lower its requests, or use a larger node: no pod that is in the way can move";
+        let text = "lower the resource requests of the pod, or add a larger node";
         let better = there.unwrap_or_else(|| Advice::new(Effort::Node, text, 1).into());
         *search = better.because(search.advice.cause.clone());
     }

@@ -23,7 +23,7 @@ impl MissingPods {
         };
         Some(Self {
             database: group.key.to_string(),
-            because: format!("{} {} asks for pods that do not exist", asker.kind, asker.name),
+            because: format!("{} {} has fewer pods than its spec asks for", asker.kind, asker.name),
             steps: vec![Step::inspect(text, describe_asker(&group.key.namespace, asker))],
         })
     }

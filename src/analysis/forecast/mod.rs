@@ -252,7 +252,7 @@ impl Forecast<'_> {
         } else if view.snapshot().extenders.have_a_say(old) {
             self.doubts.insert(old.key.clone(), "its next node depends on an extender".to_owned());
         } else if may_stay_sealed(view, old) {
-            let reason = "without auto-unseal, a new pod is not ready until it is unsealed";
+            let reason = "without auto-unseal, someone has to unseal each new pod";
             self.sealed.insert(old.key.clone(), reason.to_owned());
         }
         // Quorate keeps a pod with an unknown scheduling field pending. Another scheduler may know

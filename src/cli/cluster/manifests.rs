@@ -94,7 +94,7 @@ impl ManifestArgs {
                 warn(format_args!("there is no kubeconfig, so the pods go to three example zones"));
             }
             (false, true) => warn(format_args!(
-                "simulating three example zones (--manifests FILE would use your real nodes)"
+                "the pods go to three example zones. With --manifests FILE, they go to your nodes"
             )),
         }
     }

@@ -109,7 +109,7 @@ fn the_advice_for_all_manifests_leaves_each_member_a_node() {
 #[test]
 fn hosts_come_first_with_the_field_of_the_operator() {
     on_example_zones("audit", &manifests("postgres-pair"))
-        .says("one host can get enough members")
+        .says("share a host")
         .says("set spec.affinity.podAntiAffinityType: required in the Cluster db")
         .says("2 hosts")
         .omits(ZONE);
@@ -143,5 +143,5 @@ fn a_risk_in_example_zones_has_its_condition_and_hides_no_risk_of_hosts() {
     }]);
     let answer = on_example_zones("audit", &objects);
     answer.says("if your nodes have zones");
-    answer.says("one host can get enough members");
+    answer.says("share a host");
 }

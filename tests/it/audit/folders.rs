@@ -251,9 +251,9 @@ fn a_template_of_a_database_is_not_judged() {
     let template = stateful_set("db", "etcd", "${REPLICAS}");
     check(&[("db.yaml", &template)], 0, &["1 of 2 databases", "a template"], &[]);
     let chart = [("redis/Chart.yaml", "name: redis"), ("redis/templates/db.yaml", &template)];
-    check(&chart, 0, &["in redis"], &["of 2 databases"]);
+    check(&chart, 0, &["of redis"], &["of 2 databases"]);
     let inflated = [("kustomization.yaml", "helmCharts: [{name: redis}]")];
-    check(&inflated, 0, &["in redis"], &[]);
+    check(&inflated, 0, &["of redis"], &[]);
 }
 
 #[test]

@@ -151,11 +151,11 @@ fn a_preference_comes_with_the_two_stronger_choices() {
     for command in ["fix shop/sessions", "fix shop/sessions --commands"] {
         Dump::of("advice/etcd-in-two-zones")
             .ask(command)
-            .says("only a preference")
+            .says("rule is soft")
             .says("whenUnsatisfiable: DoNotSchedule")
             .says("schedulerName: quorate");
     }
-    Dump::of("reports/nats-together").ask("fix events/bus").omits("only a preference");
+    Dump::of("reports/nats-together").ask("fix events/bus").omits("rule is soft");
 }
 
 #[test]

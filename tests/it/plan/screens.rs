@@ -18,17 +18,17 @@ fn a_plan_counts_databases_and_not_their_parts() {
 #[test]
 fn a_move_is_one_line_with_its_cost() {
     let tested = |line: &str| format!("{line} --presets {}", tested_presets());
-    let costs = ["loses its claim", "taint"];
+    let costs = ["starts empty", "closes node"];
     run(&tested("plan --demo"), &[]).exits(0).shows(&costs, &["by hand"]).says("add --apply");
     run(&tested("fix shop/queue --demo"), &[]).exits(0).shows(&costs, &[]).says("members restart");
     run(&tested("plan --demo --commands"), &[])
         .exits(0)
         .says("kubectl delete --namespace billing pvc/");
-    let untested = ["deletes the classic queues", "has not tested"];
+    let untested = ["classic queues", "has not tested"];
     run("plan --demo", &[]).exits(0).shows(&untested, &["--apply"]);
 
     let no_claim = "loses any data";
-    newcomer("plan --snapshot @zone-a.json").exits(0).says(no_claim).omits("loses its claim");
+    newcomer("plan --snapshot @zone-a.json").exits(0).says(no_claim).omits("starts empty");
     let unproven = ["by hand", "knows no commands", "free storage"];
     Dump::of("reports/no-free-storage-plan").ask("plan").exits(0).shows(&unproven, &["--apply"]);
 }

@@ -58,8 +58,8 @@ fn with_seal(name: &str, value: &str) -> Dump {
 fn unsealing_is_named_and_fails_no_gate() {
     for seal in ["shamir", "", "$(SEAL)"] {
         let dump = with_seal("VAULT_SEAL_TYPE", seal);
-        dump.ask(DRAIN).exits(0).says("may not complete").says("until it is unsealed");
-        dump.ask("what-if upgrade --fail-on stop,blocked").exits(0).says("until it is unsealed");
+        dump.ask(DRAIN).exits(0).says("may not complete").says("auto-unseal");
+        dump.ask("what-if upgrade --fail-on stop,blocked").exits(0).says("auto-unseal");
     }
 }
 

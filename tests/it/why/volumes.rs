@@ -187,7 +187,7 @@ fn an_attachment_to_a_lost_node_is_named() {
 
 #[test]
 fn advice_that_deletes_data_says_so() {
-    let loss = "loses its claim";
+    let loss = "starts empty";
     let case = "19-clickhouse-stuck";
     Dump::case(case).ask("why").says(loss);
     Dump::case(case).ask("why --output json").says(loss);

@@ -174,7 +174,7 @@ impl Upgrade<'_> {
         let volumes = &view.snapshot().volumes;
         let mut lose = |object, owner: &str, node: &str| {
             let because = format!("replacing node {node} would destroy the local data of {owner}");
-            let remedy = "upgrade such nodes in place, or move the data off each one first";
+            let remedy = "before the upgrade, migrate the data to network volumes";
             report.add(Obstacle::new(Kind::LosesData, object, &because, remedy), &[]);
         };
         for node in &self.objects.nodes {
