@@ -42,7 +42,7 @@ parts:
   needed: 1
   copies:
     basis: assumed
-    text: each index has one replica
+    text: each index has two copies
     source: >-
       elastic/elasticsearch, docs/reference/high-availability/cluster-design.asciidoc, "Two-node
       clusters"

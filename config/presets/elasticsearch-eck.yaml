@@ -57,7 +57,7 @@ parts:
   size: {field: "spec.nodeSets[name=elasticsearch.k8s.elastic.co/statefulset-name].count"}
   copies:
     basis: assumed
-    text: each index has one replica
+    text: each index has two copies
     source: >-
       elastic/elasticsearch, docs/reference/high-availability/cluster-design.asciidoc, "Two-node
       clusters"; elastic/cloud-on-k8s, pkg/controller/elasticsearch/settings/merged_config.go,
@@ -102,7 +102,7 @@ parts:
   size: {field: "spec.nodeSets[name=elasticsearch.k8s.elastic.co/statefulset-name].count"}
   copies:
     basis: assumed
-    text: each index has one replica
+    text: each index has two copies
     source: >-
       elastic/elasticsearch, docs/reference/high-availability/cluster-design.asciidoc, "Two-node
       clusters"; elastic/cloud-on-k8s, pkg/controller/elasticsearch/settings/merged_config.go,
@@ -148,7 +148,7 @@ parts:
   size: {field: "spec.nodeSets[name=elasticsearch.k8s.elastic.co/statefulset-name].count"}
   copies:
     basis: assumed
-    text: each index has one replica
+    text: each index has two copies
     source: >-
       elastic/elasticsearch, docs/reference/high-availability/cluster-design.asciidoc, "Two-node
       clusters"; elastic/cloud-on-k8s, pkg/controller/elasticsearch/settings/merged_config.go,

@@ -45,7 +45,7 @@ parts:
     field: "spec.nodePools[component=opensearch.org/opensearch-nodepool].replicas"
   copies:
     basis: assumed
-    text: each index has one replica
+    text: each index has two copies
     source: >-
       opensearch-project/documentation-website, _getting-started/intro.md, "Primary and replica
       shards"

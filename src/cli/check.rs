@@ -190,7 +190,7 @@ fn scheduler_names(unserved: &BTreeMap<Str, Vec<PodKey>>) -> AdvisedCheck {
 }
 
 fn start_scheduler() -> Step {
-    let other = "to start them without Quorate, see docs/runbooks/QuorateNotScheduling.md. \
+    let other = "to do without Quorate, see docs/runbooks/QuorateNotScheduling.md. \
                  Editing schedulerName instead would restart healthy members";
     Step::manual("install the scheduler, or repair its Deployment").adding(Label::Or, [other])
 }

@@ -12,7 +12,7 @@ use crate::model::Str;
 #[non_exhaustive]
 pub struct Copies {
     basis: CopiesBasis,
-    /// A clause, such as `each index has one replica`.
+    /// A clause, such as `each index has two copies`.
     text: Str,
     /// The place in the database's documentation or source code that supports `text`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -156,7 +156,7 @@ pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> 
     let pods = if is_rebuild { "them" } else { "the lost pods" };
     let is_unsafe = plan.is_safe == Some(false) && plan.first_pending.is_none();
     let fix = match is_unsafe {
-        true => format!("{} in that case, as the table shows.", action(plan)),
+        true => format!("{} for them (see the table).", action(plan)),
         false => nodes_verdict(plan, pods),
     };
     if !is_rebuild && plan.is_safe == Some(true) && plan.nodes() == 0 {
@@ -190,7 +190,7 @@ fn reason(obstacle: &Obstacle) -> String {
         Obstacle::NoDatabase => "the pods are no database that Quorate knows".to_owned(),
         Obstacle::Fragile => "a database has no redundancy".to_owned(),
         Obstacle::TooFewDomains { level } => {
-            format!("too few {0}s are left, so losing another {0} stops a database", word(level))
+            format!("with so few {}s, losing one would stop a database", word(level))
         }
         Obstacle::Unlabelled { level } => format!("some nodes have no label {level}"),
     }

@@ -225,13 +225,13 @@ impl Overview<'_> {
         let mut text = format!("Checked {}.", checked.join(" and "));
         if risk.groups > 0 && !self.report.health.has_example_nodes {
             text += &format!(
-                " Of all pairs of hosts, {:.1} % would stop a replicated database if both failed.",
+                " If two hosts failed at once, a replicated database would stop in {:.1} % of cases.",
                 risk.p_any_lost_two_hosts * 100.0
             );
         }
         if primaries.max > primaries.ideal {
             text += &format!(
-                " One host has {} of {} primaries. An even spread would give it {}.",
+                " One host runs {} of the {} primaries. A fair share is at most {}.",
                 primaries.max, primaries.total, primaries.ideal
             );
         }

@@ -132,7 +132,7 @@ impl Settings {
         let factor = stated.unwrap_or(factor);
         let needed = read(&fields.needed, "the number of copies that a write needs is")
             .unwrap_or(needed.min(factor - 1).max(1));
-        self.copies = stated.map(|_| Fact::assumed("all data has at least the default copies"));
+        self.copies = stated.map(|_| Fact::assumed("no data has fewer copies than the default"));
         self.rule = is_open.then_some(Rule::Copies { factor, needed: needed.min(factor) });
     }
 }

@@ -147,7 +147,7 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
         Gap::Dependency(_) => "if it runs in this cluster, name it in spec.dependsOn of a policy. \
                                Another namespace needs a ClusterPlacementPolicy"
             .to_owned(),
-        Gap::Copies(_) => "check this. Then state it in a PlacementPolicy".to_owned(),
+        Gap::Copies(_) => "count the copies. Then tell Quorate, in a PlacementPolicy".to_owned(),
         Gap::Roles(None) => "add --ask to this command, or to the one for the dump".to_owned(),
         Gap::Roles(Some(_)) => "ask again when all members run and answer".to_owned(),
         Gap::Quorum | Gap::Setting(_) => "state its quorum rule in a PlacementPolicy".to_owned(),

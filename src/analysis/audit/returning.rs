@@ -41,7 +41,7 @@ pub(super) fn finding(
     let cause = format!("{} must return to volumes in {place}", words::share(group, members));
     let impact = format!("it would then stop if {place} failed");
     Some(Finding {
-        remedy: Step::inspect("once all members are ready, plan their moves", plan).into(),
+        remedy: Step::inspect("when all members are ready, move one of them out", plan).into(),
         domains: vec![domain],
         ..Finding::about(group, Severity::Medium, FindingKind::QuorumInDomain)
             .saying(&title, &cause, &impact)

@@ -263,8 +263,8 @@ impl Remedies<'_> {
                 None => format!("{field} in the {target}"),
             };
             let text = format!(
-                "{text}: change {place}. Wait until all members are ready, and follow the \
-                 scaling guide of the database"
+                "{text}: change {place}. Do that only while all members are ready, and as the \
+                 database's manual says"
             );
             return changed(&target, &field, text, None, None);
         }

@@ -82,7 +82,7 @@ fn data(server: &Server<'_>) -> Need {
     let rule = Rule::Copies { factor: 2, needed: 1 };
     let mut need =
         Need::main("data", rule, "By default, a shard has two copies, and one is enough.")
-            .assuming("each index has one replica");
+            .assuming("each index has two copies");
 
     let Some(setting) = server.setting(&["cluster.routing.allocation.awareness.attributes"]) else {
         return need;
