@@ -225,7 +225,8 @@ impl Overview<'_> {
         let mut text = format!("Checked {}.", checked.join(" and "));
         if risk.groups > 0 && !self.report.health.has_example_nodes {
             text += &format!(
-                " If two hosts failed at once, a replicated database would stop in {:.1} % of cases.",
+                " If two hosts failed at once, a replicated database would stop in {:.1} % of \
+                 the cases.",
                 risk.p_any_lost_two_hosts * 100.0
             );
         }
