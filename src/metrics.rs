@@ -6,6 +6,7 @@ mod exposure;
 pub(crate) mod extenders;
 mod holds;
 mod phases;
+mod problems;
 mod repair;
 
 use std::sync::LazyLock;
@@ -25,6 +26,8 @@ pub use self::exposure::{
 };
 pub(crate) use self::holds::{holds, own_pod_failed, preemptions_stopped};
 pub(crate) use self::phases::phases;
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::problems::problems;
 pub(crate) use self::repair::{members_waiting_long, move_ended, moves, repair_eviction};
 
 /// The process's metrics.
@@ -91,6 +94,7 @@ struct Metrics {
     leader: GaugeVec,
     leader_slowpath: IntCounterVec,
     exposure: exposure::Exposure,
+    problems: problems::ProblemMetrics,
     repair: repair::RepairMetrics,
     holds: holds::HoldMetrics,
     phases: phases::PhaseMetrics,
@@ -292,6 +296,7 @@ impl Metrics {
             leader: all.gauges(LEADER),
             leader_slowpath: all.counters(LEADER_SLOWPATH),
             exposure: exposure::Exposure::new(&mut all),
+            problems: problems::ProblemMetrics::new(&mut all),
             repair: repair::RepairMetrics::new(&mut all),
             holds: holds::HoldMetrics::new(&mut all),
             phases: phases::PhaseMetrics::new(&mut all),

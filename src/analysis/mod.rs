@@ -13,6 +13,8 @@ pub(crate) mod forecast;
 pub mod plan;
 pub mod policy_status;
 pub(crate) mod present;
+#[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
+pub(crate) mod problems;
 pub(crate) mod recovery;
 pub(crate) mod replay;
 mod roles;

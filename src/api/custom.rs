@@ -41,8 +41,8 @@ pub struct CustomResource {
     #[serde(rename = "apiVersion")]
     pub group: Str,
     pub kind: Str,
-    /// Only its name, uid, version, owners, the annotation [`ACCEPT`] and those that pause its
-    /// operator. Others may contain the whole object.
+    /// Only its name, uid, version, times, owners, the annotation [`ACCEPT`] and those that pause
+    /// its operator. Others may contain the whole object.
     pub metadata: ObjectMeta,
     /// Only numbers and switches, and the names of list entries and of coordinators. The rest may
     /// contain passwords.
@@ -301,6 +301,7 @@ fn identity(mut full: ObjectMeta) -> ObjectMeta {
         uid: full.uid,
         resource_version: full.resource_version,
         generation: full.generation,
+        creation_timestamp: full.creation_timestamp,
         deletion_timestamp: full.deletion_timestamp,
         labels: labels.map(|(key, value)| (key.clone(), value.clone())).collect(),
         owner_references: full.owner_references,

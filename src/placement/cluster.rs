@@ -99,7 +99,7 @@ impl<'a> ClusterStanding<'a> {
         let keys = keys.filter(|key| namespace.is_none_or(|namespace| key.namespace == namespace));
         let groups = census.groups(view, domains, keys);
         let mut totals = Totals::default();
-        groups.iter().for_each(|group| totals.add(group, domains));
+        groups.iter().for_each(|group| totals.add(group, &Stops::of(group, domains), domains));
         Self { groups, totals, census }
     }
 
@@ -125,14 +125,13 @@ impl<'a> ClusterStanding<'a> {
 }
 
 impl Totals {
-    fn add(&mut self, group: &GroupStanding<'_>, domains: &FailureDomains) {
+    fn add(&mut self, group: &GroupStanding<'_>, stops: &Stops<'_>, domains: &FailureDomains) {
         let is_balanced = group.definition.primaries == groups::Primaries::Balance;
         if is_balanced && group.pods.primaries().next().is_some() {
             self.for_primaries.union_with(&group.eligible);
         }
         self.down += usize::from(group.serves().is_no());
         self.unknown += usize::from(!group.gaps.is_empty());
-        let stops = Stops::of(group, domains);
         let database = self.databases.entry(group.key.database());
         let (rating, stopping) = database.or_insert((Rating::Safe, Vec::new()));
         *rating = stops.rating().min(*rating);
@@ -143,7 +142,7 @@ impl Totals {
         for level in group.spread_levels() {
             self.levels.entry(level.key.clone()).or_default();
         }
-        for StoppingDomains { level, domains } in stops_without(&stops) {
+        for StoppingDomains { level, domains } in stops_without(stops) {
             stopping.push(level.clone());
             self.levels.entry(level).or_default().add(&domains);
         }
@@ -210,6 +209,17 @@ impl Survey {
         domains: &FailureDomains,
         groups_max: usize,
     ) -> Option<Totals> {
+        self.step_and_visit(view, domains, groups_max, |_, _| {})
+    }
+
+    /// Like [`Self::step`], and shows each group to `visit`, so that none is judged twice.
+    pub(crate) fn step_and_visit(
+        &mut self,
+        view: &View<'_>,
+        domains: &FailureDomains,
+        groups_max: usize,
+        mut visit: impl FnMut(&GroupStanding<'_>, &Stops<'_>),
+    ) -> Option<Totals> {
         if !self.is_running() {
             self.census = Census::of_report(view, None);
         }
@@ -217,7 +227,9 @@ impl Survey {
         self.last = keys.last().copied().cloned();
         let is_unfinished = keys.len() == groups_max;
         for group in self.census.groups(view, domains, keys) {
-            self.totals.add(&group, domains);
+            let stops = Stops::of(&group, domains);
+            self.totals.add(&group, &stops, domains);
+            visit(&group, &stops);
         }
         if is_unfinished {
             return None;

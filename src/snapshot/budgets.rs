@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use super::pod_index::PodIndex;
-use super::{Allowance, PodInfo, View};
+use super::{Allowance, PodInfo, Snapshot, View};
 use crate::api::{Change, ObjectMeta, PodDisruptionBudget};
 use crate::model::{PodKey, Selector, Str};
 
@@ -80,8 +80,7 @@ impl Budgets {
 
         let budgets = self.selecting(pod);
         let (key, budget) = budgets.first_key_value()?;
-        let mut allowance =
-            Allowance::new(&budget.object, budget.selector.as_ref()?, view.snapshot());
+        let (_, mut allowance) = budget.counted(view.snapshot())?;
         for (other, _, comes) in view.changes().filter(|(other, ..)| budget.selects(other)) {
             if comes {
                 allowance.add(other);
@@ -98,7 +97,7 @@ impl Budgets {
         budget.is_some_and(|budget| budget.selects(missing))
     }
 
-    fn selecting(&self, pod: &PodInfo) -> BTreeMap<&PodKey, &Budget> {
+    pub(crate) fn selecting(&self, pod: &PodInfo) -> BTreeMap<&PodKey, &Budget> {
         let (keys, index) = self.index.get_or_init(|| {
             let mut index = PodIndex::default();
             for (position, (key, budget)) in self.by_key.iter().enumerate() {
@@ -129,6 +128,11 @@ impl Budget {
             ..ObjectMeta::default()
         };
         Self { selector, object: PodDisruptionBudget { metadata, ..budget.clone() } }
+    }
+
+    /// The PodDisruptionBudget with its counters. None if it selects no pod.
+    pub(crate) fn counted(&self, snapshot: &Snapshot) -> Option<(&PodDisruptionBudget, Allowance)> {
+        Some((&self.object, Allowance::new(&self.object, self.selector.as_ref()?, snapshot)))
     }
 
     fn selects(&self, pod: &PodInfo) -> bool {

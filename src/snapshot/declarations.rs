@@ -142,14 +142,12 @@ impl Declarations {
     /// updates change only the status, which is not stored.
     pub(super) fn set(&mut self, resource: &CustomResource) -> bool {
         let CustomResource { group, kind, metadata, spec } = resource.clone();
-        let ObjectMeta { uid, generation, labels, annotations, deletion_timestamp, .. } = metadata;
         let metadata = ObjectMeta {
-            uid,
-            generation,
-            labels,
-            annotations,
-            deletion_timestamp,
-            ..ObjectMeta::default()
+            name: Str::default(),
+            namespace: Str::default(),
+            resource_version: Str::default(),
+            owner_references: Vec::new(),
+            ..metadata
         };
         let new = CustomResource { group, kind, metadata, spec };
         let namesakes = self.0.entry(resource.key()).or_default();

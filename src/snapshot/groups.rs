@@ -6,6 +6,7 @@ mod controllers;
 mod families;
 mod group;
 mod growth;
+mod installation;
 mod peers;
 mod relations;
 mod replica_sets;
@@ -121,6 +122,21 @@ impl Groups {
     /// switches are stored, so other fields seem empty.
     pub fn has_field(&self, key: &PodKey, group: &str, kind: &str, path: &str) -> bool {
         self.declarations.has_field(key, group, kind, path)
+    }
+
+    /// The kind and name of each object whose annotation accepts findings, with the reason.
+    pub(crate) fn acceptances(&self) -> impl Iterator<Item = ((Str, PodKey), Str)> {
+        let of_resource = |(key, it): (&PodKey, &api::CustomResource)| {
+            Some((
+                (it.kind.clone(), key.clone()),
+                it.metadata.annotations.get(api::ACCEPT)?.clone(),
+            ))
+        };
+        let kind = <api::StatefulSet as api::Object>::KIND;
+        let sets = self.sets.iter().filter_map(move |(key, set)| {
+            set.accepted.clone().map(|reason| ((kind.into(), key.clone()), reason))
+        });
+        self.declarations.iter().filter_map(of_resource).chain(sets)
     }
 
     /// The custom resources of all kinds that have this name.

@@ -180,6 +180,11 @@ impl PodInfo {
         jiff::Timestamp::from_second(self.created.into()).ok().filter(|_| self.created > 0)
     }
 
+    /// Whether the pod, which must have a node, has not been ready since it started.
+    pub(crate) fn was_never_ready(&self) -> bool {
+        self.template.is_unready_from_start || (self.starting && !self.unready && !self.ready)
+    }
+
     /// Returns when the kubelet accepted the pod (`status.startTime`), if it has.
     pub(crate) fn start_time(&self) -> Option<jiff::Timestamp> {
         jiff::Timestamp::from_second(self.started.into()).ok().filter(|_| self.started < u32::MAX)

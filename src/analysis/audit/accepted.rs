@@ -33,8 +33,13 @@ impl Acceptances {
         Self { named, annotated: annotated.collect() }
     }
 
+    /// What the annotations in a cluster accept. The daemon has no file of accepted findings.
+    pub(crate) fn annotated_in(snapshot: &Snapshot) -> Self {
+        Self { named: BTreeMap::new(), annotated: snapshot.groups().acceptances().collect() }
+    }
+
     /// Returns the reason why users have accepted the findings about this group, if they have.
-    pub(super) fn reason(&self, snapshot: &Snapshot, group: &GroupStanding<'_>) -> Option<&Str> {
+    pub(crate) fn reason(&self, snapshot: &Snapshot, group: &GroupStanding<'_>) -> Option<&Str> {
         let key = &group.key;
         let cluster = key.database();
         let pooler = key.part.starts_with("pooler/").then(|| format!("{cluster}/pooler"));

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashMap;
 
-pub(crate) use self::operators::{DrainProgress, NoSwitchover, Release};
+pub(crate) use self::operators::{DrainProgress, NoSwitchover, Release, is_released_if_healthy};
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::revisions::next_scheduler;
 pub(crate) use self::revisions::{revision, with_spec};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::groups::{Membership, OwnedBudget, Primary};
 use crate::model::Str;
-use crate::placement::{Health, Promoters};
+use crate::placement::{GroupStanding, Health, Promoters};
 use crate::snapshot::{Member, PodInfo, View};
 
 /// The state of a simulated drain, as far as operators react to it.
@@ -92,7 +92,7 @@ impl DrainProgress<'_> {
         };
         let is_its_turn =
             group.waiting.is_empty() && others().all(|one| self.works(one) || shares_rack(one));
-        (is_its_turn && (budget.releases_rack || self.is_bypassed(budget)))
+        (is_its_turn && (budget.releases_rack || is_bypassed(self.view, budget)))
             .then_some(Release::Exception)
     }
 
@@ -100,11 +100,25 @@ impl DrainProgress<'_> {
         !self.away.contains(&member.pod.uid)
             && !Health::of(self.view, &member.pod, member.node).is_down()
     }
+}
 
-    fn is_bypassed(&self, budget: &OwnedBudget) -> bool {
-        let labels = &budget.bypassed_by;
-        let has_all =
-            |pod: &PodInfo| labels.iter().all(|(key, value)| pod.labels.get(key) == Some(value));
-        !labels.is_empty() && self.view.snapshot().pods().any(|(pod, _)| pod.ready && has_all(pod))
-    }
+/// Whether the operator lets a member leave despite its budget, once all members are ready.
+pub(crate) fn is_released_if_healthy(
+    view: &View<'_>,
+    group: &GroupStanding<'_>,
+    member: &Member,
+) -> bool {
+    group.definition.remedy.of(&member.pod.labels).budget.as_ref().is_some_and(
+        |budget| match budget.moves_primary && member.membership.primary == Primary::Live {
+            true => group.size > 1 || budget.restarts_single,
+            false => budget.releases_rack || is_bypassed(view, budget),
+        },
+    )
+}
+
+fn is_bypassed(view: &View<'_>, budget: &OwnedBudget) -> bool {
+    let labels = &budget.bypassed_by;
+    let has_all =
+        |pod: &PodInfo| labels.iter().all(|(key, value)| pod.labels.get(key) == Some(value));
+    !labels.is_empty() && view.snapshot().pods().any(|(pod, _)| pod.ready && has_all(pod))
 }

@@ -476,7 +476,7 @@ impl<'c, 'a> Course<'c, 'a> {
 }
 
 /// Whether a drain evicts this pod. It skips finished pods, DaemonSet pods and static pods.
-fn is_evicted(pod: &PodInfo) -> bool {
+pub(super) fn is_evicted(pod: &PodInfo) -> bool {
     !pod.terminal && !pod.is_of("DaemonSet") && !pod.is_of("Node")
 }
 

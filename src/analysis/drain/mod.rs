@@ -3,6 +3,7 @@
 //! Nobody controls in which order pods leave and come back, or which of equal nodes they get. So a
 //! drain is played several times.
 
+mod always_blocked;
 pub(crate) mod budgets;
 mod course;
 pub(crate) mod derived;
@@ -13,6 +14,7 @@ mod stops;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+pub(crate) use self::always_blocked::always_blocks;
 use self::budgets::BudgetIndex;
 pub(crate) use self::course::{Course, Held, NO_CONTROLLER, Outcome, Variation};
 use self::longhorn::LonghornCopies;

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use super::questions::Question;
 use crate::analysis::audit::degraded;
+use crate::analysis::problems::Problems;
 use crate::groups::{Preset, Presets};
 use crate::metrics::{self, ClusterFigures, LevelFigures};
 use crate::model::Instant;
@@ -31,6 +32,8 @@ pub(super) struct Exposed {
     domains: TopologyMemo,
     presets: Vec<Preset>,
     survey: Survey,
+    /// What the running survey has found so far.
+    problems: Option<Problems>,
     next_survey: Instant,
 }
 
@@ -41,6 +44,7 @@ impl Exposed {
             // A test ensures that all presets are valid.
             presets: presets.all().unwrap_or_default(),
             survey: Survey::default(),
+            problems: None,
             next_survey: Instant::default(),
         }
     }
@@ -80,8 +84,18 @@ impl Exposed {
         }
         let view = scheduler.cache().snapshot.view();
         let domains = self.domains.domains(&view);
-        if let Some(totals) = self.survey.step(&view, &domains, GROUPS_PER_TURN) {
-            export(&totals, &view);
+        let problems = self.problems.take();
+        let mut problems = problems.unwrap_or_else(|| Problems::new(&view, jiff::Timestamp::now()));
+        let totals =
+            self.survey.step_and_visit(&view, &domains, GROUPS_PER_TURN, |group, stops| {
+                problems.add(&view, group, stops);
+            });
+        match totals {
+            Some(totals) => {
+                metrics::problems(&problems.ranked());
+                export(&totals, &view);
+            }
+            None => self.problems = Some(problems),
         }
     }
 }

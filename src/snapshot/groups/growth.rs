@@ -22,7 +22,7 @@ pub(crate) const CREATED_TOGETHER: Duration = Duration::from_secs(5);
 
 /// A pod that is created within this time of its claim is taken as the first one on it. An operator
 /// such as Strimzi creates other objects in between.
-const FIRST_POD_WITHIN: Duration = Duration::from_secs(30);
+pub(super) const FIRST_POD_WITHIN: Duration = Duration::from_secs(30);
 
 /// A group as it was before it began to grow.
 pub(crate) struct Established {
@@ -33,11 +33,11 @@ pub(crate) struct Established {
 }
 
 /// A voter that the group has, or that a StatefulSet asks for.
-struct Voter<'a> {
+pub(super) struct Voter<'a> {
     name: Str,
-    pod: Option<&'a Arc<PodInfo>>,
-    claims: Vec<PodKey>,
-    has_node: bool,
+    pub pod: Option<&'a Arc<PodInfo>>,
+    pub claims: Vec<PodKey>,
+    pub has_node: bool,
 }
 
 impl Snapshot {
@@ -101,7 +101,7 @@ impl Snapshot {
         voters.iter().flat_map(|it| &it.claims).any(|claim| self.volumes.has_or_had_volume(claim))
     }
 
-    fn voters<'a>(&self, key: &GroupKey, group: &'a Group) -> Vec<Voter<'a>> {
+    pub(super) fn voters<'a>(&self, key: &GroupKey, group: &'a Group) -> Vec<Voter<'a>> {
         let claim = |name: Str| PodKey::new(key.namespace.clone(), name);
         let placed = group.voters().map(|member| (&member.pod, true));
         let waiting = group.waiting.values().filter(|pod| !group.members.contains_key(&pod.uid));
@@ -186,10 +186,8 @@ impl Snapshot {
     /// Whether the voter is the first pod on its claims, and was never ready. The claims must be
     /// younger than the group's `oldest` one: after a restore, all are new.
     fn has_never_served(&self, voter: &Voter<'_>, oldest: Timestamp) -> bool {
-        let was_never_ready = |pod: &&Arc<PodInfo>| {
-            pod.template.is_unready_from_start || (pod.starting && !pod.unready && !pod.ready)
-        };
-        let created = voter.pod.filter(was_never_ready).and_then(|pod| pod.creation_time());
+        let created =
+            voter.pod.filter(|pod| pod.was_never_ready()).and_then(|it| it.creation_time());
         let is_new = |(pod, claim)| {
             pod <= later(claim, FIRST_POD_WITHIN) && claim > later(oldest, CREATED_TOGETHER)
         };

@@ -15,6 +15,9 @@ pub(super) struct Set {
     pub labels: Labels,
     pub replicas: u32,
     pub uid: Str,
+    pub created: Option<jiff::Timestamp>,
+    /// The reason in the annotation that accepts the findings about its database.
+    pub accepted: Option<Str>,
     /// The `schedulerName` in the template of its pods.
     pub scheduler_name: Str,
     /// Whether the StatefulSet is being deleted, so that it creates no more pods.
@@ -101,6 +104,8 @@ impl Set {
             labels: template.metadata.labels.clone(),
             replicas: replicas(set),
             uid: set.metadata.uid.clone(),
+            created: set.metadata.creation_timestamp,
+            accepted: set.metadata.annotations.get(api::ACCEPT).cloned(),
             scheduler_name: template.spec.scheduler_name.clone(),
             terminating: set.metadata.deletion_timestamp.is_some(),
             program: template.spec.program(is_made),
@@ -119,7 +124,7 @@ impl Set {
         })
     }
 
-    /// Whether both versions of a StatefulSet ask for the same pods.
+    /// Whether both versions of a StatefulSet ask for the same pods, and accept the same.
     pub fn asks_as(&self, other: &Self) -> bool {
         let asked =
             |set: &Self| (set.replicas, set.first, set.restarts_in_turn, set.starts_in_order);
@@ -132,6 +137,7 @@ impl Set {
             && self.ties == other.ties
             && self.needs == other.needs
             && self.uid == other.uid
+            && self.accepted == other.accepted
             && self.scheduler_name == other.scheduler_name
             && self.terminating == other.terminating
     }
