@@ -10,9 +10,11 @@ use crate::cli::cluster::{require_nodes, warn};
 use crate::cli::selection::Selection;
 use crate::cli::terminal::screen;
 use crate::cli::{FOUND, Format};
+use crate::model::all_of;
 use crate::report::upgrade_text;
 
 const SCHEMA: &str = "quorate.dev/upgrade/v1";
+const NODES_NAMED_MAX: usize = 3;
 
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("nodes", |nodes| nodes.help("The nodes to upgrade. By default all")))]
@@ -25,6 +27,10 @@ pub(super) struct UpgradeArgs {
     /// a loss of data, write lost-data:NAMESPACE/NAME.
     #[arg(long, value_name = "FILE")]
     accept: Option<PathBuf>,
+    /// While a node reboots, fail only for obstacles that will stay when it is back. A node counts
+    /// as rebooting for 30 minutes after its cordon or failure.
+    #[arg(long)]
+    allow_reboot: bool,
     /// Show all obstacles, and the steps of one order.
     #[arg(long, short)]
     verbose: bool,
@@ -49,8 +55,14 @@ pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
             let quorate = &scope.profile(config.as_ref(), question.view)?;
             Ok(Upgrade { question, objects, quorate, replace: args.replace }.forecast(&nodes)?)
         })?;
+    let is_excused = args.allow_reboot && !report.rebooting.is_empty();
+    if is_excused {
+        let nodes = all_of(&report.rebooting, NODES_NAMED_MAX);
+        warn(format_args!("{nodes} may be rebooting, so only lasting obstacles fail this run"));
+    }
     let fails = fail_on.iter().any(|gate| {
-        let mut open = report.obstacles.iter().filter(|it| it.accepted.is_none());
+        let open = report.obstacles.iter().filter(|it| it.accepted.is_none());
+        let mut open = open.filter(|it| it.is_lasting || !is_excused);
         match gate {
             DrainGate::Stop => open.any(|it| !it.kind.is_of_drain()),
             DrainGate::Blocked => open.any(|it| it.kind.is_of_drain()),

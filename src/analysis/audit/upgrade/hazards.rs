@@ -1,5 +1,8 @@
 //! Finds the risks of a node upgrade that do not depend on the order of the drains.
 
+use std::collections::BTreeSet;
+use std::time::Duration;
+
 use super::super::empty_dirs;
 use super::super::evictions::{Weakness, weakness};
 use super::super::remedies::Remedies;
@@ -12,9 +15,10 @@ use crate::analysis::present::Present;
 use crate::analysis::verdict::LEFT_OUT;
 use crate::analysis::words;
 use crate::groups::Engine;
+use crate::model::{CORDONED, Str, later};
 use crate::placement::{GroupStanding, State};
 use crate::safety::is_guarded;
-use crate::snapshot::{Member, NodeIndex, NodeSet};
+use crate::snapshot::{Member, NodeIndex, NodeSet, View};
 
 /// The node labels of platforms whose upgrades replace or reimage the machines.
 const REPLACING: [(&str, &str); 7] = [
@@ -26,6 +30,22 @@ const REPLACING: [(&str, &str); 7] = [
     ("doks.digitalocean.com/node-pool", "DigitalOcean"),
     ("lke.linode.com/pool-id", "Linode"),
 ];
+
+/// A host that is away for longer is not rebooting. By then, the alerts name its databases too.
+const REBOOT_MAX: Duration = Duration::from_secs(30 * 60);
+
+fn rebooting(view: &View<'_>) -> BTreeSet<Str> {
+    let snapshot = view.snapshot();
+    let nodes = view.nodes().present().iter().map(|node| view.nodes().info(node));
+    let away = nodes.filter(|node| {
+        let times = snapshot.times_of(&node.name);
+        let cordoned = times.taints.get(CORDONED).copied().filter(|_| node.is_cordoned());
+        let failed = times.unready.filter(|_| !snapshot.is_booting(node));
+        let since = cordoned.into_iter().chain(failed).min();
+        since.is_some_and(|since| snapshot.time < later(since, REBOOT_MAX))
+    });
+    away.map(|node| node.name.clone()).collect()
+}
 
 impl Upgrade<'_> {
     pub(super) fn hazards(
@@ -42,6 +62,7 @@ impl Upgrade<'_> {
             nodes: nodes.len(),
             replace: self.replace,
             cordoned: infos().filter(|it| it.is_cordoned()).map(|it| it.name.clone()).collect(),
+            rebooting: rebooting(view),
             replacing_platform: REPLACING.iter().find(|it| is_set(it.0)).map(|it| it.1),
             ..UpgradeReport::default()
         };

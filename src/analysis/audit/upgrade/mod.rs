@@ -21,8 +21,9 @@ pub(crate) use self::report::{Ending, Kind, Obstacle, UpgradeReport};
 use super::remedies::Remedies;
 use super::what_if::nodes_named;
 use super::{AuditQuestion, LossError};
+
 use crate::analysis::drain::derived::unknown_budgets;
-use crate::analysis::drain::runs_guard;
+use crate::analysis::drain::{always_blocks, runs_guard};
 use crate::analysis::replay::Replay;
 use crate::api::Objects;
 use crate::framework::Framework;
@@ -71,6 +72,7 @@ impl Upgrade<'_> {
         let has_guard = pods.iter().any(runs_guard);
 
         let mut report = self.hazards(&nodes.iter().copied().collect(), groups, has_guard);
+        report.obstacles.iter_mut().for_each(|obstacle| obstacle.is_lasting = true);
         report.unknown_budgets = unknown_budgets(view.snapshot(), groups, &nodes);
         let mut order: Vec<Str> = nodes.iter().map(|it| view.nodes().name(*it).clone()).collect();
         let mut chance = ChaCha8Rng::seed_from_u64(0);
@@ -115,6 +117,8 @@ impl Upgrade<'_> {
         let by_name: BTreeMap<_, _> = groups.iter().map(|it| (it.key.to_string(), it)).collect();
         for obstacle in &mut report.obstacles {
             let group = obstacle.database.as_ref().and_then(|name| by_name.get(name));
+            obstacle.is_lasting |=
+                obstacle.kind == Kind::Blocks && group.is_some_and(|it| always_blocks(view, it));
             if obstacle.places.is_empty() {
                 obstacle.places = group.map(|it| remedies.places(it, None)).unwrap_or_default();
             }

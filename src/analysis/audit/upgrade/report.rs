@@ -36,6 +36,8 @@ pub(crate) struct UpgradeReport {
     pub unknown_budgets: BTreeSet<String>,
     /// The nodes to upgrade that are cordoned already.
     pub cordoned: BTreeSet<Str>,
+    /// The nodes that have been cordoned or down for so short a time that they may be rebooting.
+    pub rebooting: BTreeSet<Str>,
     /// The name of the nodes' platform, such as GKE, if its upgrades replace the machines.
     pub replacing_platform: Option<&'static str>,
     /// On such a platform, the forecast for replaced nodes, unless this report is that forecast.
@@ -87,6 +89,9 @@ pub(crate) struct Obstacle {
     /// Whether the drain of the last node in `order` is blocked without the others too.
     #[serde(skip)]
     pub is_in_any_order: bool,
+    /// Whether it is known to stay when all nodes and pods are back.
+    #[serde(skip)]
+    pub is_lasting: bool,
 }
 
 /// The kinds of obstacles to an upgrade, the worst first.
