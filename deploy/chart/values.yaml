@@ -29,8 +29,8 @@ patience: ""
 # pending rather than take an unsafe domain, also if the cluster has too few domains for its database.
 requiredLevel: ""
 
-# Try Quorate without risk: it only reports whether it would choose safer nodes than other
-# schedulers (docs/reference/run.md). It places no pod, and gets no permission to write.
+# Only watch (docs/watch.md): Quorate exports which databases are in danger, and whether it would choose
+# safer nodes than other schedulers. It places no pod, and gets no permission to write.
 shadow:
   enabled: false
   # The schedulers to compare with. If this is empty, those that the profiles in `config` name.
@@ -123,7 +123,7 @@ podAnnotations: {}
 podLabels: {}
 
 # Each field replaces the same field of the default, which satisfies the Pod Security level `restricted`.
-# They also apply to the pods of the audit and of `helm test`.
+# They also apply to the pods of the audit, of the forecast and of `helm test`.
 podSecurityContext: {}
 securityContext: {}
 
@@ -228,6 +228,22 @@ audit:
   # As in crontab.
   schedule: "0 6 * * *"
   # A cluster with 5,000 nodes and 100,000 pods needs about 1 GiB.
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 1Gi}
+
+# Check regularly whether an upgrade of the nodes would hang or harm a database (docs/watch.md). If so,
+# the Job fails, and QuorateUpgradeBlocked fires. That alert needs kube-state-metrics.
+forecast:
+  enabled: false
+  # As in crontab. After a repair, the alert lasts until the next run.
+  schedule: "*/15 * * * *"
+  # What fails a run, as in `quorate what-if upgrade --fail-on`.
+  failOn: [stop, blocked, lost-data]
+  # The text of a file for --accept. For example: --set-file forecast.accept=accepted.yaml
+  accept: ""
+  # More flags, such as [--replace] if upgrades replace your machines.
+  extraArgs: []
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 1Gi}

@@ -127,7 +127,7 @@ fn the_manual_has_each_database_plugin_with_its_weight() {
 fn the_table_of_alerts_has_all_alerts_of_the_chart() {
     let rules = read("deploy/chart/files/alerts.yaml");
     let alerts = rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: "));
-    let written = table(&read("docs/operations.md"), "| alert | meaning |");
+    let written = table(&read("docs/reference/metrics.md"), "| alert | meaning |");
     let written = written.iter().filter_map(|row| row[0].split(['[', ']']).nth(1));
     assert_eq!(written.collect::<BTreeSet<_>>(), alerts.collect());
 }

@@ -212,7 +212,7 @@ fn check_degraded(cluster: &Cluster) {
     }
 }
 
-/// Checks that the metrics show the number of groups that one zone would stop, without their names.
+/// Checks that the metrics show the number of groups that one zone would stop, and name only those.
 fn check_metrics(port: u16) {
     let zones = format!("{{level=\"{ZONE}\"}}");
     // If the groups were counted before their members were bound, the next count is 30 s later.
@@ -232,7 +232,7 @@ fn check_metrics(port: u16) {
     ] {
         assert!(metrics.contains(&format!("\n{line}")), "{line}: {metrics}");
     }
-    assert!(!metrics.contains("ledger") && !metrics.contains("queue-"), "{metrics}");
+    assert_eq!(metrics.matches("\nquorate_database_problem{").count(), 1, "{metrics}");
     prometheus::check_metrics(&metrics, "QuorateDatabaseAtRisk");
 }
 

@@ -23,7 +23,8 @@ tests:
       - { series: 'quorate_moves{phase="Returning"}', values: 1x90 }
       - { series: 'quorate_moves_total{result="succeeded"}', values: 0+1x90 }
       - { series: 'quorate_moves_total{result="failed"}', values: 1x90 }
-      - { series: quorate_members_waiting_long, values: 0x90 }
+      # Members wait 15 minutes for one host after the other.
+      - { series: quorate_members_waiting_long, values: 0x50 1x9 0x4 1x9 0x4 1x9 }
       # One hold has failed a moment ago, and preemption had stopped for a while.
       - { series: quorate_hold_failures_total, values: 9x70 10x20 }
       - { series: 'quorate_own_pod_failures_total{kind="hold"}', values: 9x70 10x20 }
@@ -91,7 +92,7 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="QuorateNotScheduling"}', value: 1 }]
 
-  - name: each level and a stopped database have an alert, which counts databases
+  - name: with an older image, each level and a stopped database have an alert, which counts databases
     interval: 1m
     input_series:
       - { series: 'quorate_databases{verdict="down", pod="a"}', values: 2x40 }
@@ -111,31 +112,34 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: 2 databases have no quorum now.
-              runbook_url: &runbook docs/runbooks/QuorateDatabaseAtRisk.md
+              description: Run `quorate why`.
+              runbook_url: docs/runbooks/QuorateDatabaseDown.md
       - alertname: QuorateDatabaseAtRisk
         eval_time: 31m
         exp_alerts:
           - exp_labels: { severity: warning, level: kubernetes.io/hostname }
             exp_annotations:
-              summary: 3 databases would stop if one domain of kubernetes.io/hostname failed.
-              runbook_url: *runbook
+              summary: 3 databases would stop if one host failed.
+              <<: &audit
+                description: Run `quorate audit`.
+                runbook_url: docs/runbooks/QuorateDatabaseAtRisk.md
           - exp_labels: { severity: warning, level: topology.kubernetes.io/rack }
             exp_annotations:
-              summary: 3 databases would stop if one domain of topology.kubernetes.io/rack failed.
-              runbook_url: *runbook
+              summary: 3 databases would stop if one rack failed.
+              <<: *audit
           - exp_labels: { severity: warning, level: topology.kubernetes.io/zone }
             exp_annotations:
-              summary: 3 databases would stop if one domain of topology.kubernetes.io/zone failed.
-              runbook_url: *runbook
+              summary: 3 databases would stop if one zone failed.
+              <<: *audit
           - exp_labels: { severity: warning, level: topology.kubernetes.io/region }
             exp_annotations:
-              summary: 3 databases would stop if one domain of topology.kubernetes.io/region failed.
-              runbook_url: *runbook
+              summary: 3 databases would stop if one region failed.
+              <<: *audit
           - exp_labels: { severity: warning, level: example.com/hypervisor }
             exp_annotations:
-              summary: 3 databases would stop if one domain of example.com/hypervisor failed.
-              runbook_url: *runbook
+              summary: 3 databases would stop if one hypervisor failed.
+              <<: *audit
           - exp_labels: { severity: warning, level: declared }
             exp_annotations:
-              summary: 3 databases would stop if one domain of declared failed.
-              runbook_url: *runbook
+              summary: 3 databases would stop if one declared domain failed.
+              <<: *audit

@@ -1,38 +1,133 @@
-# Alerts for Prometheus. The chart puts them into a PrometheusRule. Without the Prometheus Operator,
-# load this file as `rule_files`. The chart replaces the folder of the runbooks with
-# `monitoring.runbookBaseUrl`.
+# Alerts for Prometheus 2.42 or newer. The chart puts them into a PrometheusRule. Without the Prometheus
+# Operator, load this file as `rule_files`, and scrape Quorate with `honor_labels: true`. The chart
+# replaces the folder of the runbooks with `monitoring.runbookBaseUrl`.
 groups:
   - name: quorate
     rules:
+      # The metrics of the last day tell whether Quorate should schedule or only watch. The chart knows
+      # that, so it keeps one of these two rules, and only the first line of its expression.
       - alert: QuorateNotScheduling
-        expr: (sum(leader_election_master_status{name="quorate"}) or vector(0)) == 0
+        expr: |-
+          (sum(leader_election_master_status{name="quorate"}) or vector(0)) == 0
+          unless on () (
+            quorate_shadow_pending_pods unless on () leader_election_master_status{name="quorate"}
+            or present_over_time(quorate_shadow_pending_pods[1d])
+              unless on () present_over_time(leader_election_master_status{name="quorate"}[1d])
+          )
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: No replica of Quorate schedules pods.
+          description: Run `quorate check`.
           runbook_url: docs/runbooks/QuorateNotScheduling.md
+      - alert: QuorateNotWatching
+        expr: |-
+          absent(quorate_shadow_pending_pods)
+          and on () present_over_time(quorate_shadow_pending_pods[1d])
+          unless on () present_over_time(leader_election_master_status{name="quorate"}[1d])
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: No replica of Quorate watches the databases, so their alerts cannot fire.
+          description: Run `quorate check`.
+          runbook_url: docs/runbooks/QuorateNotWatching.md
       - alert: QuorateViewTooOld
         expr: min by (kind) (quorate_watch_staleness_seconds{kind=~"pods|nodes"}) > 90
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Quorate has had no news about {{ $labels.kind }} for 90 s, so it schedules nothing.
+          summary: Quorate has had no news about {{ $labels.kind }} for 90 s, so it schedules nothing, and its alerts are out of date.
           runbook_url: docs/runbooks/QuorateViewTooOld.md
-      # An older image counts only requirements, so these two rules fall back to those metrics.
+      # Each rule about databases also has an alert without a name, which counts those that have no
+      # series of their own. An older image has only counts, and the oldest count requirements.
+      # `keep_firing_for` bridges a restart of Quorate.
       - alert: QuorateDatabaseDown
-        expr: (max(quorate_databases{verdict="down"}) or max(quorate_groups_down)) > 0
+        expr: |-
+          max by (namespace, database) (quorate_database_problem{problem="down"})
+          or max(sum by (instance) (quorate_database_problems_left_out{problem="down"})) > 0
+          or (max(quorate_databases{verdict="down"}) or max(quorate_groups_down)) > 0
+            unless on () quorate_database_problems_left_out
         for: 5m
+        keep_firing_for: 2m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} databases have no quorum now.'
-          runbook_url: docs/runbooks/QuorateDatabaseAtRisk.md
+          summary: >-
+            {{ with $labels.database }}{{ $labels.namespace }}/{{ . }} is down: too few of its members work.
+            {{- else }}{{ $value }} databases have no quorum now.{{ end }}
+          description: &why Run `quorate why{{ with $labels.database }} {{ $labels.namespace }}/{{ . }}{{ end }}`.
+          runbook_url: docs/runbooks/QuorateDatabaseDown.md
+      - alert: QuorateDatabaseWithoutPrimary
+        expr: |-
+          max by (namespace, database) (quorate_database_problem{problem="no_primary"})
+          or max(sum by (instance) (quorate_database_problems_left_out{problem="no_primary"})) > 0
+        for: 5m
+        keep_firing_for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ with $labels.database }}{{ $labels.namespace }}/{{ . }} has no primary, so it takes no writes.
+            {{- else }}{{ $value }} more databases have no primary.{{ end }}
+          description: &audit Run `quorate audit{{ with $labels.database }} {{ $labels.namespace }}/{{ . }}{{ end }}`.
+          runbook_url: docs/runbooks/QuorateDatabaseWithoutPrimary.md
+      # A risk is not settled for 5 minutes after a member has left its node. So each reboot starts the
+      # timer again, but does not end an alert that fires.
       - alert: QuorateDatabaseAtRisk
-        expr: (max by (level) (quorate_databases_at_risk) or max by (level) (quorate_groups_hanging_on_one_domain)) > 0
-        for: 30m
+        expr: |-
+          max by (namespace, database, level) (quorate_database_problem{problem="at_risk", accepted="false", settled="true"})
+          or max by (level) (quorate_database_problems_left_out{problem="at_risk", accepted="false"}) > 0
+          or (
+            max by (level) (min_over_time(quorate_databases_at_risk[10m]))
+            or max by (level) (min_over_time(quorate_groups_hanging_on_one_domain[10m]))
+          ) > 0 unless on () present_over_time(quorate_database_problems_left_out[10m])
+        for: 20m
+        keep_firing_for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} databases would stop if one domain of {{ $labels.level }} failed.'
+          summary: >-
+            {{ with $labels.database }}{{ $labels.namespace }}/{{ . }}{{ else }}{{ $value }} databases{{ end }}
+            would stop if one {{ $labels.level | reReplaceAll "^declared$" "declared domain" | reReplaceAll "^.*/|name$" "" }} failed.
+          description: *audit
           runbook_url: docs/runbooks/QuorateDatabaseAtRisk.md
+      - alert: QuorateDatabaseBlocksDrain
+        expr: |-
+          max by (namespace, database) (quorate_database_problem{problem="blocks_drain", accepted="false"})
+          or max(quorate_database_problems_left_out{problem="blocks_drain", accepted="false"}) > 0
+        for: 15m
+        keep_firing_for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            A PodDisruptionBudget of {{ with $labels.database }}{{ $labels.namespace }}/{{ . }}
+            {{- else }}each of {{ $value }} more databases{{ end }} allows no eviction, so the next drain of its node will hang.
+          description: *audit
+          runbook_url: docs/runbooks/QuorateDatabaseBlocksDrain.md
+      - alert: QuorateDatabaseNotStarted
+        expr: |-
+          max by (namespace, database) (quorate_database_problem{problem="not_started", accepted="false"})
+          or max(quorate_database_problems_left_out{problem="not_started", accepted="false"}) > 0
+        for: 15m
+        keep_firing_for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ with $labels.database }}{{ $labels.namespace }}/{{ . }} has{{ else }}{{ $value }} more databases have{{ end }}
+            not started.
+          description: *why
+          runbook_url: docs/runbooks/QuorateDatabaseNotStarted.md
+      # These metrics are from kube-state-metrics. A failed Job stays for a while, so an alert about Jobs
+      # would not end with the repair. With the default schedule, two runs in a row must fail.
+      - alert: QuorateUpgradeBlocked
+        expr: |-
+          max by (namespace, cronjob) (kube_cronjob_status_last_schedule_time{cronjob="quorate-forecast"})
+          unless max by (namespace, cronjob) (kube_cronjob_status_last_successful_time)
+            >= max by (namespace, cronjob) (kube_cronjob_status_last_schedule_time)
+        for: 20m
+        keep_firing_for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The next upgrade of the nodes may hang or harm a database, because its forecast does not succeed.
+          description: Run `quorate what-if upgrade`.
+          runbook_url: docs/runbooks/QuorateUpgradeBlocked.md
       - alert: QuorateMoveFailed
         expr: sum(increase(quorate_moves_total{result="failed"}[1h])) > 0
         labels: { severity: warning }
@@ -46,12 +141,15 @@ groups:
         annotations:
           summary: Repair is moving members, but no move has ended for 30 minutes.
           runbook_url: docs/runbooks/QuorateRepair.md
+      # By default, no member waits longer than 15 minutes, as for a host that reboots.
       - alert: QuorateMembersWaiting
         expr: max(quorate_members_waiting_long) > 0
+        for: 15m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} members of databases have waited over 5 minutes for a safe failure domain.'
-          runbook_url: docs/runbooks/QuorateRepair.md
+          summary: '{{ $value }} members of databases keep waiting for a safe failure domain.'
+          description: Run `quorate why`.
+          runbook_url: docs/runbooks/QuorateMembersWaiting.md
       # One failure can be a passing error of the API server.
       - alert: QuorateHoldsFailing
         expr: sum(increase(quorate_hold_failures_total[30m])) > 2

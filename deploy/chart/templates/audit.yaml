@@ -1,67 +1,106 @@
+{{- /* The commands that run on a schedule. Each folder is a ConfigMap. */}}
+{{- $presets := ternary (list "--presets=/etc/quorate-presets") list (not (empty .Values.presets)) }}
+{{- $folders := ternary (list "presets") list (not (empty .Values.presets)) }}
+{{- $jobs := list }}
 {{- if .Values.audit.enabled }}
+{{- $jobs = append $jobs (dict "name" "audit" "values" .Values.audit "args" (list "audit") "folders" $folders) }}
+{{- end }}
+{{- if (.Values.forecast).enabled }}
+{{- /* `helm upgrade --reuse-values` from an older chart has none of the defaults. */}}
+{{- $values := merge (dict) .Values.forecast (dict "schedule" "*/15 * * * *" "failOn" (list "stop" "blocked" "lost-data")) }}
+{{- $args := list "what-if" "upgrade" "--allow-reboot" (printf "--fail-on=%s" (join "," $values.failOn)) }}
+{{- with $values.accept }}
+{{- $args = append $args "--accept=/etc/quorate-accepted/accepted.yaml" }}
+{{- $folders = append $folders "accepted" }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $.Release.Name }}-accepted
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+data:
+  accepted.yaml: {{ toJson . }}
+{{- end }}
+{{- $args = concat $args ($values.extraArgs | default list) }}
+{{- $jobs = append $jobs (dict "name" "forecast" "values" $values "args" $args "folders" $folders) }}
+{{- end }}
+{{- range $jobs }}
+---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ .Release.Name }}-audit
-  namespace: {{ .Release.Namespace }}
+  name: {{ $.Release.Name }}-{{ .name }}
+  namespace: {{ $.Release.Namespace }}
   labels:
-    {{- include "quorate.labels" . | nindent 4 }}
+    {{- include "quorate.labels" $ | nindent 4 }}
 spec:
-  schedule: {{ .Values.audit.schedule | quote }}
+  schedule: {{ .values.schedule | quote }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
       backoffLimit: 2
-      # Exit code 1 means that one failure would stop a database. Another attempt would find the same.
+      {{- if eq .name "forecast" }}
+      # A Job that never ends would prevent all later ones.
+      activeDeadlineSeconds: 600
+      {{- end }}
+      # Exit code 1 means that it has found something. Another attempt would find the same.
       podFailurePolicy:
         rules:
           - action: FailJob
-            onExitCodes: { containerName: audit, operator: In, values: [1] }
+            onExitCodes: { containerName: {{ .name }}, operator: In, values: [1] }
       template:
         metadata:
           labels:
-            app.kubernetes.io/name: quorate-audit
-            app.kubernetes.io/instance: {{ .Release.Name }}
+            app.kubernetes.io/name: quorate-{{ .name }}
+            app.kubernetes.io/instance: {{ $.Release.Name }}
         spec:
           restartPolicy: Never
-          serviceAccountName: {{ .Release.Name }}-audit
+          serviceAccountName: {{ $.Release.Name }}-audit
           automountServiceAccountToken: true
-          {{- with .Values.image.pullSecrets }}
+          {{- with $.Values.image.pullSecrets }}
           imagePullSecrets:
             {{- range . }}
             - name: {{ . }}
             {{- end }}
           {{- end }}
-          {{- with .Values.nodeSelector }}
+          {{- with $.Values.nodeSelector }}
           nodeSelector:
             {{- toYaml . | nindent 12 }}
           {{- end }}
-          {{- with .Values.tolerations }}
+          {{- with $.Values.tolerations }}
           tolerations:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           securityContext:
-            {{- include "quorate.podSecurity" . | nindent 12 }}
+            {{- include "quorate.podSecurity" $ | nindent 12 }}
           containers:
-            - name: audit
-              image: {{ include "quorate.image" . }}
-              imagePullPolicy: {{ .Values.image.pullPolicy }}
-              args: [audit{{ if .Values.presets }}, --presets=/etc/quorate-presets{{ end }}]
-              {{- with .Values.audit.resources }}
+            - name: {{ .name }}
+              image: {{ include "quorate.image" $ }}
+              imagePullPolicy: {{ $.Values.image.pullPolicy }}
+              args: {{ concat .args $presets | toJson }}
+              {{- with .values.resources }}
               resources:
                 {{- toYaml . | nindent 16 }}
               {{- end }}
               securityContext:
-                {{- include "quorate.containerSecurity" . | nindent 16 }}
-          {{- if .Values.presets }}
+                {{- include "quorate.containerSecurity" $ | nindent 16 }}
+          {{- with .folders }}
               volumeMounts:
-                - { name: presets, mountPath: /etc/quorate-presets, readOnly: true }
+                {{- range . }}
+                - { name: {{ . }}, mountPath: /etc/quorate-{{ . }}, readOnly: true }
+                {{- end }}
           volumes:
-            - name: presets
-              configMap: { name: {{ .Release.Name }}-presets }
+            {{- range . }}
+            - name: {{ . }}
+              configMap: { name: {{ $.Release.Name }}-{{ . }} }
+            {{- end }}
           {{- end }}
+{{- end }}
+{{- if $jobs }}
 ---
-# The audit can only read.
+# These commands can only read.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

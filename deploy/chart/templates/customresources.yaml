@@ -48,7 +48,7 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "quorate.serviceAccount" $ }}
     namespace: {{ .Release.Namespace }}
-  {{- if .Values.audit.enabled }}
+  {{- if or .Values.audit.enabled (.Values.forecast).enabled }}
   - kind: ServiceAccount
     name: {{ .Release.Name }}-audit
     namespace: {{ .Release.Namespace }}

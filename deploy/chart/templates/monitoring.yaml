@@ -32,6 +32,13 @@ spec:
       {{- include "quorate.labels" . | nindent 6 }}
   endpoints:
     - port: {{ include "quorate.protocol" . }}
+      # Otherwise, the namespace of Quorate would replace that of each database.
+      honorLabels: true
+      # Prometheus gave the label `pod` of this metric that name as long as it did not honor labels.
+      metricRelabelings:
+        - sourceLabels: [__name__, pod]
+          regex: quorate_repair_evictions_total;(.+)
+          targetLabel: exported_pod
       {{- if .Values.https.enabled }}
       scheme: https
       tlsConfig:
@@ -54,16 +61,26 @@ metadata:
     {{- end }}
 spec:
   {{- $lease := printf "name=%q" (include "quorate.lease" .) }}
-  {{- $file := .Files.Get "files/alerts.yaml" | replace "name=\"quorate\"" $lease | fromYaml }}
+  {{- $forecast := printf "cronjob=\"%s-forecast\"" .Release.Name }}
+  {{- $text := .Files.Get "files/alerts.yaml" | replace "name=\"quorate\"" $lease }}
+  {{- $file := $text | replace "cronjob=\"quorate-forecast\"" $forecast | fromYaml }}
   {{- $base := .Values.monitoring.runbookBaseUrl | default "docs/runbooks" | trimSuffix "/" }}
+  {{- $otherMode := ternary "QuorateNotScheduling" "QuorateNotWatching" (not (not (.Values.shadow).enabled)) }}
   {{- range $file.groups }}
-  {{- if ($.Values.shadow).enabled }}
-  {{- /* The first alert says that no replica schedules. */}}
-  {{- $_ := set . "rules" (rest .rules) }}
-  {{- end }}
+  {{- $rules := list }}
   {{- range .rules }}
-  {{- $_ := set .annotations "runbook_url" (printf "%s/%s" $base (base .annotations.runbook_url)) }}
+  {{- if has .alert (list "QuorateNotScheduling" "QuorateNotWatching") }}
+  {{- $_ := set . "expr" (.expr | splitList "\n" | first) }}
+  {{- else if and (eq .alert "QuorateUpgradeBlocked") ($.Values.forecast).enabled }}
+  {{- /* Without kube-state-metrics, the alert would be silent for ever. */}}
+  {{- $_ := set . "expr" (printf "%s\nor absent(kube_cronjob_info{%s})" .expr $forecast) }}
   {{- end }}
+  {{- $_ := set .annotations "runbook_url" (printf "%s/%s" $base (base .annotations.runbook_url)) }}
+  {{- if ne .alert $otherMode }}
+  {{- $rules = append $rules . }}
+  {{- end }}
+  {{- end }}
+  {{- $_ := set . "rules" $rules }}
   {{- end }}
   {{- toYaml $file | nindent 2 }}
 {{- end }}

@@ -47,11 +47,14 @@ fn each_alert_has_a_runbook() {
 /// The alerts fire in these tests, so they use no other metrics and labels.
 #[test]
 fn the_tests_of_the_alerts_use_existing_metrics() {
-    let tests = fs::read_to_string(path("tests/promtool/alerts.yaml")).unwrap();
-    let tests: Value = serde_saphyr::from_str(&tests).unwrap();
-    let tests = tests["tests"].as_array().unwrap().iter();
+    let files = ["alerts", "databases"].map(|name| {
+        let text = fs::read_to_string(path(&format!("tests/promtool/{name}.yaml"))).unwrap();
+        serde_saphyr::from_str::<Value>(&text).unwrap()
+    });
+    let tests = files.iter().flat_map(|file| file["tests"].as_array().unwrap());
     let series = tests.flat_map(|test| test["input_series"].as_array().into_iter().flatten());
-    for series in series.map(|series| series["series"].as_str().unwrap()) {
+    let series = series.map(|series| series["series"].as_str().unwrap());
+    for series in series.filter(|series| !series.starts_with("kube_cronjob_")) {
         let (name, labels) = series.split_once('{').unwrap_or((series, ""));
         let family = metrics::families().iter().find(|family| family.name == name);
         let known = family.unwrap_or_else(|| panic!("no metric {name}")).labels;
@@ -84,14 +87,29 @@ fn the_links_to_runbooks_start_with_the_base_url() {
         let objects = objects(&["image.repository=\"quorate\"", &monitoring]);
         let rule = objects.iter().find(|object| object["kind"] == "PrometheusRule").unwrap();
 
-        let mut wanted = alerts();
-        for alert in &mut wanted {
-            let link = format!("{expected}{}", runbook(alert));
-            alert["annotations"]["runbook_url"] = link.into();
+        for sent in rule["spec"]["groups"][0]["rules"].as_array().unwrap() {
+            let alert = alerts().into_iter().find(|it| it["alert"] == sent["alert"]).unwrap();
+            let link = format!("{expected}{}", runbook(&alert));
+            assert_eq!(sent["annotations"]["runbook_url"], link);
         }
-        assert_eq!(rule["spec"]["groups"][0]["rules"], Value::from(wanted));
     };
     check("", RUNBOOKS);
     check("https://wiki.example/quorate", "https://wiki.example/quorate/");
     check("https://wiki.example/quorate/", "https://wiki.example/quorate/");
+}
+
+#[test]
+#[ignore = "needs Kubernetes"]
+fn a_release_has_all_alerts_but_that_of_the_other_mode() {
+    for (shadow, other) in [(false, "QuorateNotWatching"), (true, "QuorateNotScheduling")] {
+        let mode = format!("shadow.enabled={shadow}");
+        let objects = objects(&["image.repository=\"quorate\"", "monitoring.alerts=true", &mode]);
+        let rule = objects.iter().find(|object| object["kind"] == "PrometheusRule").unwrap();
+        let sent = rule["spec"]["groups"][0]["rules"].as_array().unwrap();
+
+        let mut wanted = alerts();
+        wanted.retain(|alert| alert["alert"] != other);
+        wanted[0]["expr"] = wanted[0]["expr"].as_str().unwrap().lines().next().unwrap().into();
+        assert_eq!(*sent, wanted);
+    }
 }

@@ -56,6 +56,7 @@ fn the_dashboard_counts_the_databases_that_the_audit_counts() {
         ("Databases by verdict", 4),
         // Two racks and one host.
         ("Databases that would stop if one domain failed", 3),
+        ("Databases with a problem", 4),
     ];
     prometheus::check_panels(&metrics, &panels);
 }

@@ -35,13 +35,14 @@ fn each_alert_fires_when_it_must() {
         "--lint-fatal",
         "../../deploy/chart/files/alerts.yaml",
     ]);
-    promtool(&["test", "rules", "alerts.yaml"]);
+    promtool(&["test", "rules", "alerts.yaml", "databases.yaml"]);
 }
 
-/// Checks that each panel of the dashboard shows something for the metrics of a daemon, and that
-/// these metrics raise only one alert.
+/// Checks that each panel of the dashboard, except those of shadow mode, shows something for the
+/// metrics of a daemon, and that these metrics raise only one alert.
 pub fn check_metrics(metrics: &str, alert: &str) {
-    let mut queries: Vec<Value> = panel_queries().iter().map(|query| is_not_empty(query)).collect();
+    let panels = panel_queries().into_iter().filter(|query| !query.contains("quorate_shadow_"));
+    let mut queries: Vec<Value> = panels.map(|query| is_not_empty(&query)).collect();
     assert!(queries.len() > 10);
     let firing = "count by (alertname) (ALERTS{alertstate=\"firing\"})";
     let expected = json!([{"labels": format!("{{alertname=\"{alert}\"}}"), "value": 1}]);
@@ -67,6 +68,8 @@ fn evaluate(metrics: &str, queries: &[Value], file: &str) {
     let series = samples.map(|sample| {
         let (name, value) = sample.rsplit_once(' ').unwrap();
         let (name, labels) = name.split_once('{').unwrap_or((name, "}"));
+        // The pods of a test are new, and these metrics stand for an hour.
+        let labels = labels.replace("settled=\"false\"", "settled=\"true\"");
         let series = format!("{name}{{job=\"quorate\",{labels}");
         json!({"series": series, "values": format!("{value}x{MINUTES}")})
     });
