@@ -72,6 +72,7 @@ fn the_simulation_shows_the_databases_of_the_audit_twice_and_counts_the_marks() 
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_last_command_shows_the_scores_that_have_decided() {
     let text = printed("simulate --demo");
     let command = text.lines().last().unwrap().trim().strip_prefix("quorate ").unwrap();

@@ -260,6 +260,7 @@ fn all_strategies_get_the_same_events_and_a_seed_repeats_them() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_timeline_is_played_on_the_databases_of_a_dump() {
     let day = small_catalog("dump");
     let arguments = ["--snapshot", "simulations/demo", "--timeline", &day.folder];

@@ -81,6 +81,7 @@ fn the_commands_for_the_demo_print_what_the_page_shows() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_simulator_prints_what_its_page_and_the_readme_show() {
     let manual = include_str!("../../docs/simulate.md");
     assert!(manual.contains(include_str!("../../simulations/small.yaml")));

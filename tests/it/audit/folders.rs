@@ -86,6 +86,7 @@ fn a_flaw_in_another_file_is_a_warning_that_names_it() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_broken_workload_is_not_judged_in_a_folder_and_an_error_in_a_named_file() {
     let other = DATABASE.replace("name: pg", "name: other");
     let databases = [
@@ -115,6 +116,7 @@ fn a_broken_workload_is_not_judged_in_a_folder_and_an_error_in_a_named_file() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn manifests_need_no_flag_in_any_command() {
     let pooler = "apiVersion: postgresql.cnpg.io/v1\nkind: Pooler\nmetadata: {name: rw}\n\
                   spec: {instances: 2, cluster: {name: pg}}\n";

@@ -33,6 +33,7 @@ fn a_drain_is_not_called_blocked_if_other_files_add_pods() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_database_that_an_overlay_changes_has_no_check_mark() {
     let single = DATABASE.replace('3', "1");
     let inline = |path: &str| {

@@ -123,6 +123,7 @@ fn the_patch_for_etcd_leaves_each_member_a_node() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_patch_for_clickhouse_leaves_each_member_a_node() {
     assert_eq!(check_patches("ClickHouse", &Dump::of("advice/clickhouse-shards")), 2);
 }

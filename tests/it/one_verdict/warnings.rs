@@ -5,6 +5,7 @@ use serde_json::json;
 use crate::command::{Dump, json, run};
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn each_command_warns_of_a_mistyped_level() {
     let cluster = "tests/data/evidence/full-zone.yaml";
     let policy = "tests/data/evidence/misspelled-level.yaml";

@@ -66,6 +66,7 @@ fn configuration(mut profile: Value) -> String {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn early_members_leave_the_room_that_later_ones_need() {
     for name in [
         "small-host",

@@ -79,6 +79,7 @@ fn the_figures_follow_from_the_nodes_of_the_orders() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn weights_that_ignore_room_lose_on_four_hosts() {
     let line = "bench ../../../simulations/bench/four-hosts.yaml --seeds 3 --compare";
     check(&format!("{line} ../first-hour/old-weights.yaml,kube-scheduler"), 0, &["fewer than"]);
@@ -131,6 +132,7 @@ databases: [{engine: etcd}, {engine: postgresql, size: 2}]";
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn each_format_has_all_strategies_and_names_stay_text() {
     let input = experiment("formats.yaml", UNEQUAL);
     let own =

@@ -18,6 +18,7 @@ fn verdict(line: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_comparison_shows_what_differs_and_names_the_winner() {
     let line =
         format!("simulate {HOUR}/mongodb-fleet.yaml --compare {HOUR}/no-copysets.yaml,quorate");

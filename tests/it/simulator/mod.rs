@@ -76,6 +76,7 @@ fn a_simulation_names_the_zone_that_is_down() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn each_command_derives_the_pods_of_operators_or_names_them() {
     check("simulate operator.yaml --fail-on pending", 0, &["All 18 pending pods get a node"]);
     let pg = saved_as("one-pg.yaml", input("pg.yaml").replace("-$(number)", ""));

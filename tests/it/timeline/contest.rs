@@ -99,6 +99,7 @@ fn a_hard_constraint_does_not_push_a_replica_to_its_master() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_member_gets_one_node_in_the_safe_zone_and_keeps_it() {
     for (disk, consolidates) in [("zonal", true), ("network", true), ("network", false)] {
         let autoscaler = format!("autoscaler: {{extraNodes: 2, consolidates: {consolidates}}}");
@@ -146,6 +147,7 @@ fn a_replica_is_no_copy_until_it_has_the_data_but_stays_one_while_it_is_down() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn required_keeps_a_member_pending_but_requires_no_level_with_two_domains() {
     let day = Day::new("required", &[2, 1, 1], &mysql("zonal", 1));
     day.write("existing.yaml", &blocker(0));

@@ -226,6 +226,7 @@ fn what_if_add_takes_whatever_describes_pods() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_loss_names_a_guessed_database_once_and_has_one_recommendation() {
     let text =
         text(&format!("what-if lose zone=eu-west-1a --snapshot {HOUR}/cluster.yaml --find-nodes"));

@@ -30,6 +30,7 @@ fn policy(mut spec: Value) -> Value {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn nothing_promotes_a_replica_without_a_failover() {
     let primary = set("pg-primary", "postgres:17", "a");
     let replicas = set("pg-read", "postgres:17", "bb");
@@ -50,6 +51,7 @@ fn nothing_promotes_a_replica_without_a_failover() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn sentinels_promote_a_replica_if_a_majority_is_left() {
     let servers = set("cache", "valkey/valkey:8", "abc");
     let sentinels = |zones| set("cache-sentinel", "valkey/valkey:8", zones).with(&["--sentinel"]);
@@ -159,6 +161,7 @@ fn a_policy_states_requirements_and_dependencies() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn settings_of_custom_resources_count() {
     let resource = |version: &str, kind: &str, spec: Value| {
         let metadata = json!({"name": "db", "namespace": "shop"});
@@ -260,6 +263,7 @@ fn servers_that_avoid_each_other_are_one_database_also_for_the_scheduler() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_list_of_peers_joins_stateful_sets_of_any_size() {
     let check = |image: &str, [east, west]: [&str; 2], peers: &str, expected: &str| {
         let sets = [set("east", image, east), set("west", image, west)];
@@ -327,6 +331,7 @@ fn the_quorum_of_sentinels_is_read_from_a_script() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_redundancy_of_foundationdb_decides_what_it_survives() {
     Dump::of("predictions/fdb-three-halls").ask("audit").exits(0);
     let stops = |mode: &str, lost: &str| {

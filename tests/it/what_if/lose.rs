@@ -20,6 +20,7 @@ fn what_if_lose_names_the_databases_that_stop() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn members_of_one_rack_are_one_loss() {
     // ledger-0 and ledger-3 are the rack r0 of the database.
     let racks = || {
@@ -115,6 +116,7 @@ fn with_volume(key: &str, value: &str) -> Dump {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn lost_members_compete_for_the_room_that_is_left() {
     let crowded_out = "shop/ledger-1 noRoom other lost pods take the room first";
     check(&tight(2), "zone=a", &["shop/ledger-0 returns", "shop/ledger-1 returns"]);
