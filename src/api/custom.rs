@@ -93,6 +93,7 @@ impl From<WholeResource> for CustomResource {
             return Self { group, kind, metadata: identity(metadata), spec };
         }
         let reading = operators::read(&group, &kind, &metadata, &mut spec);
+        operators::note_start(&group, &mut spec, &status);
         let spec = kept_spec(&metadata, &spec, &status).unwrap_or_else(|| numbers(spec, reading));
         Self { group, kind, metadata: identity(metadata), spec }
     }

@@ -56,9 +56,9 @@ impl Acceptances {
             let of_set = |name: &Str| self.named.get(&format!("{}/{name}", key.namespace));
             let is_by_image = key.preset.is_empty();
 
-            let members = group.voters();
-            let owners = match members.first() {
-                Some(member) => snapshot.groups().owners(&member.pod),
+            let placed = group.voters().first().map(|member| &member.pod);
+            let owners = match placed.or_else(|| group.pods.pods().next()) {
+                Some(pod) => snapshot.groups().owners(pod),
                 None => snapshot.groups().with_owners(&group.pods.absence.as_ref()?.asker),
             };
             owners.into_iter().find_map(|owner| {

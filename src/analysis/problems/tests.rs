@@ -106,6 +106,8 @@ fn an_annotation_accepts_a_problem() {
     let risk = found_at("reports/node-powered-off", LATER, accept("StatefulSet"));
     assert_eq!(risk, ["at_risk coord/locks hostname accepted"]);
     assert_eq!(found_at("reports/cnpg-no-pod", LATER, accept("Cluster")), ["down db/pg accepted"]);
+    let pending = found_at("reports/claims-deleted", LATER, accept("StatefulSet"));
+    assert_eq!(pending, ["down db/etcd accepted"]);
 }
 
 #[test]
@@ -119,4 +121,17 @@ fn only_a_budget_that_blocks_with_all_pods_ready_is_a_problem() {
     for passing in ["outages/drain-with-unready-replica", "upgrades/operator-down"] {
         assert_eq!(blocking(passing), [""; 0], "{passing}");
     }
+}
+
+#[test]
+fn a_database_that_has_lost_its_pods_and_claims_is_down() {
+    let without_claims = |has_run: bool| {
+        found_at("reports/cnpg-no-pod", LATER, |object| match object["metadata"]["name"].as_str() {
+            Some("pg-1" | "pg-2") => object["metadata"]["namespace"] = "elsewhere".into(),
+            Some("pg") if !has_run => object["status"] = json!({}),
+            _ => {}
+        })
+    };
+    assert_eq!(without_claims(true), ["down db/pg"]);
+    assert_eq!(without_claims(false), ["not_started db/pg"]);
 }

@@ -24,6 +24,7 @@ use crate::model::Str;
 
 /// The field that is added to the spec. Dumps and recordings keep it.
 const FIELD: &str = "quorate.dev/reading";
+const HAS_RUN: &str = "quorate.dev/has-run";
 
 /// Reads what a resource says about the rule. Returns why the rule may be wrong, as a clause.
 type ReadRule = fn(&mut Resource<'_>) -> Option<&'static str>;
@@ -182,6 +183,19 @@ pub(crate) fn is_switched_off(spec: &Value) -> bool {
     components.any(|it| it["stop"] == true || it["stopped"] == true)
         || spec["external"]["enable"] == true
         || [rules::HIBERNATES, rules::SHUT_DOWN].contains(&text(&spec[FIELD]["doubt"]))
+}
+
+/// Copies into the kept spec whether the status names a primary, as that of CloudNativePG does from
+/// its first start on. Without pods and claims, nothing else tells a lost database from a new one.
+pub(super) fn note_start(group: &str, spec: &mut Value, status: &Value) {
+    let has_run = group == "postgresql.cnpg.io" && !text(&status["currentPrimary"]).is_empty();
+    if let Some(fields) = spec.as_object_mut().filter(|_| has_run) {
+        fields.insert(HAS_RUN.to_owned(), true.into());
+    }
+}
+
+pub(crate) fn has_run(spec: &Value) -> bool {
+    spec[HAS_RUN] == true
 }
 
 pub(crate) fn withholds_votes(spec: &Value) -> bool {

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use super::replica_sets::ReplicaSet;
 use super::{Group, SizeSource};
-use crate::api::operators::{OwnPods, is_switched_off};
+use crate::api::operators::{OwnPods, has_run, is_switched_off};
 use crate::api::{CustomResource, OwnerReference};
 use crate::groups::{
     Applies, Definition, GroupKey, MEMBERS_MAX, MemberCandidate, Membership, Software,
@@ -187,7 +187,7 @@ impl<'a> Search<'a> {
                 || snapshot.groups.siblings(&group).next().is_some();
             let source = SizeSource::CustomResource;
             let asker = reference_to(key, resource);
-            let is_loss = has_data && is_wanted;
+            let is_loss = (has_data || has_run(&resource.spec)) && is_wanted;
             self.add(
                 group,
                 Absence {
