@@ -144,3 +144,12 @@ tests:
         eval_time: 20m
         exp_samples: [{ labels: '{namespace="new"}', value: 1 }, { labels: '{namespace="old"}', value: 1 }]
       - { expr: *blocked, eval_time: 34m, exp_samples: [{ labels: '{namespace="new"}', value: 1 }] }
+
+  - name: a forecast that is suspended blocks upgrades
+    interval: 1m
+    input_series:
+      - *watcher
+      - { series: 'kube_cronjob_spec_suspend{namespace="new", cronjob="quorate-forecast"}', values: 1x30 }
+      - { series: 'kube_cronjob_spec_suspend{namespace="old", cronjob="quorate-forecast"}', values: 0x30 }
+    promql_expr_test:
+      - { expr: *blocked, eval_time: 20m, exp_samples: [{ labels: '{namespace="new"}', value: 1 }] }

@@ -121,12 +121,13 @@ groups:
           max by (namespace, cronjob) (kube_cronjob_status_last_schedule_time{cronjob="quorate-forecast"})
           unless max by (namespace, cronjob) (kube_cronjob_status_last_successful_time)
             >= max by (namespace, cronjob) (kube_cronjob_status_last_schedule_time)
+          or max by (namespace, cronjob) (kube_cronjob_spec_suspend{cronjob="quorate-forecast"}) == 1
         for: 20m
         keep_firing_for: 2m
         labels: { severity: warning }
         annotations:
           summary: The next upgrade of the nodes may hang or harm a database, because its forecast does not succeed.
-          description: Run `quorate what-if upgrade`.
+          description: Run `quorate what-if upgrade --verbose`, or read the log of the last Job of {{ $labels.cronjob }}.
           runbook_url: docs/runbooks/QuorateUpgradeBlocked.md
       - alert: QuorateMoveFailed
         expr: sum(increase(quorate_moves_total{result="failed"}[1h])) > 0

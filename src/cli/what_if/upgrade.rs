@@ -14,7 +14,7 @@ use crate::model::all_of;
 use crate::report::upgrade_text;
 
 const SCHEMA: &str = "quorate.dev/upgrade/v1";
-const NODES_NAMED_MAX: usize = 3;
+const NAMES_SHOWN_MAX: usize = 10;
 
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("nodes", |nodes| nodes.help("The nodes to upgrade. By default all")))]
@@ -57,8 +57,11 @@ pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
         })?;
     let is_excused = args.allow_reboot && !report.rebooting.is_empty();
     if is_excused {
-        let nodes = all_of(&report.rebooting, NODES_NAMED_MAX);
-        warn(format_args!("{nodes} may be rebooting, so only lasting obstacles fail this run"));
+        let nodes = all_of(&report.rebooting, NAMES_SHOWN_MAX);
+        let lasting = report.obstacles.iter().filter(|it| it.is_lasting && it.accepted.is_none());
+        let lasting = all_of(lasting.map(|it| &it.object), NAMES_SHOWN_MAX);
+        let lasting = if lasting.is_empty() { "none" } else { &lasting };
+        warn(format_args!("{nodes} may be rebooting, so only lasting obstacles count: {lasting}"));
     }
     let fails = fail_on.iter().any(|gate| {
         let open = report.obstacles.iter().filter(|it| it.accepted.is_none());

@@ -276,5 +276,5 @@ fn only_a_lasting_obstacle_fails_during_a_reboot() {
     let strict = rebooting(10).with("PodDisruptionBudget", |budget| {
         budget["spec"] = json!({"selector": budget["spec"]["selector"], "maxUnavailable": 0});
     });
-    strict.ask(&allowing).exits(1);
+    strict.ask(&allowing).exits(1).warns("db/locks");
 }
