@@ -12,6 +12,7 @@ from kube import Json, Pod
 NAMESPACE = "quorate-system"
 CHART = kube.REPOSITORY / "deploy/chart"
 
+IMAGE = "image.repository=test.invalid/quorate,image.tag=new,image.pullPolicy=Never"
 GUARD = "evictionGuard.enabled=true"
 PAUSE_IMAGE = "repair.placeholders.image=test.invalid/pause:1"
 REPAIR = f"repair.enabled=true,{PAUSE_IMAGE}"
@@ -29,8 +30,7 @@ class Wait:
 
 
 def install(*values: str, chart: Path = CHART) -> None:
-    image = "image.repository=test.invalid/quorate,image.tag=new,image.pullPolicy=Never"
-    settings = [f"--set={value}" for value in (image, *values)]
+    settings = [f"--set={value}" for value in (IMAGE, *values)]
     helm("install", "quorate", chart, "--create-namespace", "--wait", *settings)
     wait_until("Quorate has a leader", leader)
 

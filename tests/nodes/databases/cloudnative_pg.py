@@ -19,7 +19,8 @@ class CloudNativePg(PostgreSql):
     is_synchronous: bool = False
 
     def objects(self) -> list[Json]:
-        settings: Json = {"pg_hba": ["host all all all trust"]}
+        # The image has no compiler for queries, and pg_rewind would ask for it.
+        settings: Json = {"pg_hba": ["host all all all trust"], "parameters": {"jit": "off"}}
         if self.is_synchronous and self.size > 1:
             settings["synchronous"] = {"method": "any", "number": 1, "dataDurability": "required"}
         spec = {
