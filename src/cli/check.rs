@@ -113,7 +113,7 @@ pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
             }
 
             let installation =
-                AdvisedCheck::unknown("installation", "not checked, as this is no running cluster");
+                AdvisedCheck::unknown("installation", "not checked, because that needs a cluster");
             let checks = [installation, policies, scheduler_names(&unserved)];
             Ok(checks.into_iter().chain(newer).chain(of_cluster(&servers)).collect())
         })?;
@@ -162,7 +162,7 @@ fn policies(findings: &[Finding], mistakes: &[String], forbidden: &[Str]) -> Adv
         return AdvisedCheck::unknown("policies", "you may not list them");
     }
     if wrong.is_empty() {
-        return AdvisedCheck::good("policies", "none is invalid or unused");
+        return AdvisedCheck::good("policies", "all are valid and in use");
     }
 
     let list = Command::kubectl("get placementpolicies,clusterplacementpolicies --all-namespaces");
@@ -172,7 +172,7 @@ fn policies(findings: &[Finding], mistakes: &[String], forbidden: &[Str]) -> Adv
 /// Pods that wait for a scheduler that does not run.
 fn scheduler_names(unserved: &BTreeMap<Str, Vec<PodKey>>) -> AdvisedCheck {
     let Some(pod) = unserved.values().flatten().next() else {
-        let text = "no pod waits for a scheduler that is not running";
+        let text = "no pod waits for a missing scheduler";
         return AdvisedCheck::good("scheduler names", text);
     };
 
@@ -190,9 +190,12 @@ fn scheduler_names(unserved: &BTreeMap<Str, Vec<PodKey>>) -> AdvisedCheck {
 }
 
 fn start_scheduler() -> Step {
-    let other = "to do without Quorate, see docs/runbooks/QuorateNotScheduling.md. \
-                 Editing schedulerName instead would restart healthy members";
-    Step::manual("install the scheduler, or repair its Deployment").adding(Label::Or, [other])
+    let other = "follow the runbook QuorateNotScheduling in the manual. Editing schedulerName \
+                 would restart healthy members";
+    let show = Command::kubectl("get pods --all-namespaces");
+    let show = show.flag("--selector", "app.kubernetes.io/name=quorate");
+    Step::inspect("repair the pods of the scheduler. If there are none, install it", show)
+        .adding(Label::Or, [other])
 }
 
 fn add_extender() -> String {

@@ -486,8 +486,9 @@ fn limited(mut step: Step) -> Step {
 /// replace members.
 pub(crate) fn closing_steps(nodes: &[Str]) -> [Step; 2] {
     let [close, open] = Step::taint(nodes);
-    let names = all_of(nodes, NODES_NAMED_MAX);
-    [close.adding(Label::Risk, [format!("the move closes node {names} to new pods")]), open]
+    let names = all_of(nodes.iter().map(|node| format!("node {node}")), NODES_NAMED_MAX);
+    let risk = format!("during the move, a taint keeps new pods off {names}");
+    [close.adding(Label::Risk, [risk]), open]
 }
 
 /// Appends a warning, if there is one, to a text as a new sentence.

@@ -145,7 +145,7 @@ pub(crate) fn nodes_table(plan: &NodePlan, screen: &Screen) -> String {
     let rows = plan.add.iter();
     let rows =
         rows.map(|it| vec![cell(&it.pool), cell(&it.zone), it.count.to_string(), cell(&it.like)]);
-    let header = ["pool", "zone", "nodes to add", "like node"].map(String::from).into();
+    let header = ["pool", "zone", "nodes to add", "same type as node"].map(String::from).into();
     unknown + &Cells { title: String::new(), header, rows: rows.collect() }.text(screen)
 }
 
@@ -156,7 +156,7 @@ pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> 
     let pods = if is_rebuild { "them" } else { "the lost pods" };
     let is_unsafe = plan.is_safe == Some(false) && plan.first_pending.is_none();
     let fix = match is_unsafe {
-        true => format!("{} for them (see the table).", action(plan)),
+        true => format!("{}, but only after such a loss.", action(plan)),
         false => nodes_verdict(plan, pods),
     };
     if !is_rebuild && plan.is_safe == Some(true) && plan.nodes() == 0 {

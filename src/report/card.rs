@@ -168,8 +168,9 @@ impl Card {
         let mut previous = &Vec::new();
         for (text, _, numbers) in &found {
             let is_new = !numbers.is_empty() && (numbers != previous || label == Label::Or);
-            let word = if numbers.len() == 1 { "Step" } else { "Steps" };
-            let steps = format!("{word} {}: ", all_of(numbers, usize::MAX));
+            let word = if label == Label::Or { "Instead of step" } else { "Step" };
+            let plural = if numbers.len() == 1 { "" } else { "s" };
+            let steps = format!("{word}{plural} {}: ", all_of(numbers, usize::MAX));
             previous = numbers;
             self = self.say(label, &(if is_new { steps } else { String::new() } + &sentence(text)));
         }

@@ -119,7 +119,7 @@ pub(crate) fn recovery_text(members: &[LostMember], screen: &Screen) -> String {
 /// The level, its tone, the end of the title, and the fix.
 fn words(outcome: Recovery) -> (&'static str, Tone, &'static str, &'static str) {
     match outcome {
-        Recovery::Tied => ("Stranded", Tone::Danger, "could not restart elsewhere", WAIT),
+        Recovery::Tied => ("Stranded", Tone::Danger, "would find no other node", WAIT),
         Recovery::NoRoom => ("Pending", Tone::Danger, "would fit on no other node", ""),
         Recovery::NotReplaced => ("Gone", Tone::Danger, "would not be replaced", ""),
         Recovery::Unknown => ("Unknown", Tone::Warning, "may not restart elsewhere", ""),

@@ -225,14 +225,14 @@ impl Overview<'_> {
         let mut text = format!("Checked {}.", checked.join(" and "));
         if risk.groups > 0 && !self.report.health.has_example_nodes {
             text += &format!(
-                " If two hosts failed at once, a replicated database would stop in {:.1} % of \
-                 the cases.",
+                " {:.1} % of all possible two-host failures would stop one of your replicated \
+                 databases.",
                 risk.p_any_lost_two_hosts * 100.0
             );
         }
         if primaries.max > primaries.ideal {
             text += &format!(
-                " One host runs {} of the {} primaries. A fair share is at most {}.",
+                " One host runs {} of the {} primaries. Ideally, no host runs more than {}.",
                 primaries.max, primaries.total, primaries.ideal
             );
         }

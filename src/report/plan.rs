@@ -180,7 +180,7 @@ impl PlanText<'_> {
                     0 if is_fragile => {
                         format!("After {moves}, only databases without redundancy would stop.")
                     }
-                    0 => format!("After {moves}, no single failure would."),
+                    0 => format!("After {moves}, that risk is gone."),
                     1 => format!("After {moves}, one failure can still stop a database."),
                     left => format!("After {moves}, {left} failures can still stop a database."),
                 }

@@ -69,7 +69,7 @@ pub(crate) fn upgrade_text(
         text += &paragraph(if is_same && second.outcome == first.outcome { &same } else { &other });
         text += &obstacles_text(second, &first.obstacles, most, invocation, screen);
     }
-    let gates = "The exit code is about rebooting. Add --replace to make it about replacing.";
+    let gates = "The exit code ignores the replacement of nodes, unless you add --replace.";
     let notes = (first.replace != report.replace).then_some(gates).into_iter().chain(hint);
     let last = "This assumes that restarted pods recover, and that no blocked drain is forced.";
     text + "\n" + &notes.chain([last]).map(|note| screen.wrap("", note)).collect::<String>()
@@ -181,6 +181,8 @@ fn describe(obstacle: &Obstacle, report: &UpgradeReport, most: usize, call: &Inv
     let before = before.map(|it| all_of(it, most.max(ORDER_SHOWN_MAX)));
     let before = before.map(|nodes| format!("this happens after the drain of {nodes}"));
     let tone = if *kind <= Kind::Blocks { Tone::Danger } else { Tone::Warning };
+    // Cards with one level and title are merged, which must not mix accepted causes with open ones.
+    let level = if acceptance(obstacle).is_some() { "Accepted" } else { level };
     let card = Card::new(level, tone, title)
         .say(Label::Cause, because)
         .say(Label::Cause, &before.unwrap_or_default())

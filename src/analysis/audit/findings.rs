@@ -224,7 +224,7 @@ impl<'a> Findings<'a> {
         let title =
             format!("{most} databases would fail over at once if host {} failed", worst.node);
         let all = primaries.total;
-        let cause = format!("it runs {most} of the {all} primaries. A fair share is {ideal}");
+        let cause = format!("it runs {most} of the {all} primaries in the cluster");
         self.add(Finding {
             remedy: format!("switch {} primaries over to other hosts", most - ideal).into(),
             domains: vec![worst.node.clone()],

@@ -48,7 +48,10 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
     };
     let name = words::name(view.snapshot(), &group.key);
     let title = match gap {
-        Gap::NoPrimary => format!("{name} may take no writes now"),
+        // With one title, the screen shows both causes in one place.
+        Gap::NoPrimary | Gap::NoOperator if group.gaps.contains(&Gap::NoPrimary) => {
+            format!("{name} may take no writes now")
+        }
         Gap::NoOperator => format!("{name} has no automatic failover now"),
         Gap::NoExampleNode => format!("{name} is not checked"),
         Gap::NoPod(_) => format!("{name} may be down, or not set up yet"),
@@ -60,8 +63,10 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
     };
     let policy = Command::quorate("assumptions").operand(group.key.database());
     let remedy = match (gap, group.operator.as_ref().filter(|it| it.nodes.is_empty())) {
-        (Gap::NoPrimary, Some(it)) => format!("repair its operator {}: it is down", it.name).into(),
-        (Gap::NoOperator, Some(it)) => format!("find out why {} is not ready", it.name).into(),
+        (Gap::NoPrimary | Gap::NoOperator, Some(operator)) => {
+            let show = Command::kubectl("get deployments --all-namespaces");
+            Step::inspect(format!("repair the operator {} first", operator.name), show).into()
+        }
         (Gap::Copies(_), _) => Step::inspect(remedy(view, gap), policy).into(),
         _ => remedy(view, gap).into(),
     };
@@ -147,7 +152,9 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
         Gap::Dependency(_) => "if it runs in this cluster, name it in spec.dependsOn of a policy. \
                                Another namespace needs a ClusterPlacementPolicy"
             .to_owned(),
-        Gap::Copies(_) => "count the copies. Then tell Quorate, in a PlacementPolicy".to_owned(),
+        Gap::Copies(_) => "look up the number of copies in the database. Enter it as \
+                           replicationFactor in a PlacementPolicy with the rule copies"
+            .to_owned(),
         Gap::Roles(None) => "add --ask to this command, or to the one for the dump".to_owned(),
         Gap::Roles(Some(_)) => "ask again when all members run and answer".to_owned(),
         Gap::Quorum | Gap::Setting(_) => "state its quorum rule in a PlacementPolicy".to_owned(),

@@ -126,7 +126,7 @@ fn advice(view: &View<'_>, reason: DownReason, members: &[&Member]) -> Step {
     let first = &members[0].pod.key;
     match reason {
         DownReason::NodeNotReady => Step::inspect(
-            format!("wait for {nodes} to return. The command below shows other ways"),
+            format!("wait for {nodes} to return, or run the command below for more advice"),
             Command::quorate("why").operand(first),
         ),
         DownReason::NodeMissing => {

@@ -38,10 +38,11 @@ pub(super) fn finding(
     let name = words::name(view.snapshot(), &group.key);
     let place = words::domain(&level.key, &domain);
     let title = format!("{name} will be at risk when all members are back");
-    let cause = format!("{} must return to volumes in {place}", words::share(group, members));
+    let cause = format!("the volumes of {} are in {place}", words::share(group, members));
+    let text = format!("when all members are ready, move members out of {place}");
     let impact = format!("it would then stop if {place} failed");
     Some(Finding {
-        remedy: Step::inspect("when all members are ready, move one of them out", plan).into(),
+        remedy: Step::inspect(text, plan).into(),
         domains: vec![domain],
         ..Finding::about(group, Severity::Medium, FindingKind::QuorumInDomain)
             .saying(&title, &cause, &impact)

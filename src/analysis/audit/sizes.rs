@@ -156,7 +156,8 @@ impl Remedies<'_> {
             return Step::inspect("bring back the missing members first", why).into();
         }
         if budget.is_waiting() {
-            return "repair the unhealthy pods, or wait until they recover".into();
+            return format!("repair the unhealthy pods of {}, or wait", object.metadata.name)
+                .into();
         }
         if group.is_some_and(|group| group.is_tolerant() && group.availability.lost > 0) {
             return "first wait until all members are ready, or repair them".into();

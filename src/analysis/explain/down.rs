@@ -214,7 +214,7 @@ fn give_up(node: &Str, effect: &str) -> Step {
         "the taint deletes the pods on that node, in all namespaces",
         "if the node still runs, two pods can write to one volume",
     ];
-    let other = "delete the Node instead of tainting it. Its volumes detach 6 minutes later";
+    let other = "if it is surely off, delete the Node. Its volumes then detach in 6 minutes";
     let is_silent =
         Command::kubectl("wait").object("node", node).expect_condition("condition=Ready=Unknown");
     let taint = Command::kubectl("taint nodes")

@@ -170,7 +170,7 @@ fn a_full_node_is_named() {
     let plan = plan_for(&objects);
     assert_eq!(plan.after.stops, 2);
     let because = &plan.remaining[0].because;
-    assert!(because.ends_with("zk-1 fits on no other node: 1 Insufficient cpu"), "{because}");
+    assert!(because.ends_with("Insufficient cpu on 1 node"), "{because}");
 }
 
 #[test]

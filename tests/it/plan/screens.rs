@@ -18,7 +18,7 @@ fn a_plan_counts_databases_and_not_their_parts() {
 #[test]
 fn a_move_is_one_line_with_its_cost() {
     let tested = |line: &str| format!("{line} --presets {}", tested_presets());
-    let costs = ["starts empty", "closes node"];
+    let costs = ["starts empty", "taint"];
     run(&tested("plan --demo"), &[]).exits(0).shows(&costs, &["by hand"]).says("add --apply");
     run(&tested("fix shop/queue --demo"), &[]).exits(0).shows(&costs, &[]).says("members restart");
     run(&tested("plan --demo --commands"), &[])
