@@ -296,19 +296,8 @@ fn identity(mut full: ObjectMeta) -> ObjectMeta {
         .labels
         .iter()
         .filter(|(key, _)| GitOps::reads(key) || operators::OwnPods::reads_label(key));
-    ObjectMeta {
-        name: full.name,
-        namespace: full.namespace,
-        uid: full.uid,
-        resource_version: full.resource_version,
-        generation: full.generation,
-        creation_timestamp: full.creation_timestamp,
-        deletion_timestamp: full.deletion_timestamp,
-        labels: labels.map(|(key, value)| (key.clone(), value.clone())).collect(),
-        owner_references: full.owner_references,
-        annotations: full.annotations,
-        ..ObjectMeta::default()
-    }
+    full.labels = labels.map(|(key, value)| (key.clone(), value.clone())).collect();
+    full
 }
 
 /// The fields that are numbers or switches, or have some within, the coordinators and `reading`.
