@@ -190,7 +190,7 @@ fn reason(obstacle: &Obstacle) -> String {
         Obstacle::NoDatabase => "the pods are no database that Quorate knows".to_owned(),
         Obstacle::Fragile => "a database has no redundancy".to_owned(),
         Obstacle::TooFewDomains { level } => {
-            format!("with so few {}s, losing one would stop a database", word(level))
+            format!("there are too few {}s for a database to survive the loss of one", word(level))
         }
         Obstacle::Unlabelled { level } => format!("some nodes have no label {level}"),
     }

@@ -375,7 +375,7 @@ impl Entry<'_> {
             if notes.is_empty() { String::new() } else { format!(" ({})", notes.join("; ")) };
         match self.way == Way::Switch {
             true => format!("set {line} in the {places}{notes}"),
-            false => format!("add this to the {places}{notes}: {line}"),
+            false => format!("add {line} to the {places}{notes}"),
         }
     }
 }
