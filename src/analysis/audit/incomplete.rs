@@ -62,16 +62,21 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
         _ => format!("{name} could not be fully checked"),
     };
     let policy = Command::quorate("assumptions").operand(group.key.database());
-    let remedy = match (gap, group.operator.as_ref().filter(|it| it.nodes.is_empty())) {
-        (Gap::NoPrimary | Gap::NoOperator, Some(operator)) => {
-            let show = Command::kubectl("get deployments --all-namespaces");
-            Step::inspect(format!("repair the operator {} first", operator.name), show).into()
-        }
+    let remedy = match (gap, repair_operator(group)) {
+        (Gap::NoPrimary | Gap::NoOperator, Some(step)) => step.into(),
         (Gap::Copies(_), _) => Step::inspect(remedy(view, gap), policy).into(),
         _ => remedy(view, gap).into(),
     };
     let finding = Finding::about(group, severity, FindingKind::Incomplete);
     Finding { remedy, ..finding.saying(&title, &gap.to_string(), "") }
+}
+
+/// None unless the operator of the group is down.
+pub(super) fn repair_operator(group: &GroupStanding<'_>) -> Option<Step> {
+    let name = &group.operator.as_ref().filter(|it| it.nodes.is_empty())?.name;
+    let show = Command::kubectl("get deployments --all-namespaces");
+    let show = show.flag("--field-selector", format_args!("metadata.name={name}"));
+    Some(Step::inspect(format!("repair the operator {name}"), show))
 }
 
 fn of_input(severity: Severity, [title, cause, remedy]: [&str; 3], places: Vec<Place>) -> Finding {
@@ -152,8 +157,8 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
         Gap::Dependency(_) => "if it runs in this cluster, name it in spec.dependsOn of a policy. \
                                Another namespace needs a ClusterPlacementPolicy"
             .to_owned(),
-        Gap::Copies(_) => "look up the number of copies in the database. Enter it as \
-                           replicationFactor in a PlacementPolicy with the rule copies"
+        Gap::Copies(_) => "look up how many copies the database keeps. Then create a \
+                           PlacementPolicy with `rule: copies` and `replicationFactor: NUMBER`"
             .to_owned(),
         Gap::Roles(None) => "add --ask to this command, or to the one for the dump".to_owned(),
         Gap::Roles(Some(_)) => "ask again when all members run and answer".to_owned(),

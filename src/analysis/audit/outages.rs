@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::incomplete::repair_operator;
 use super::report::{Finding, FindingKind, Remedy, Severity};
 use super::words;
 use crate::analysis::explain::describe_asker;
@@ -48,6 +49,7 @@ pub(super) fn finding(
     let missing = || find_ended(replay, group).unwrap_or_else(|| find_missing(view, group));
     let steps = down.iter().map(|(reason, members)| advice(view, *reason, members));
     let steps: Vec<Step> = steps.chain(is_short.then(missing)).collect();
+    let urgent = repair_operator(group).filter(|_| group.gaps.contains(&Gap::NoPrimary));
 
     let name = words::name(view.snapshot(), &group.key);
     let (severity, title, impact) = consequence(&name, group, &replay.domains);
@@ -55,7 +57,7 @@ pub(super) fn finding(
     let is_at_risk =
         |group: &GroupStanding<'_>| Stops::of(group, &replay.domains).rating() == Rating::AtRisk;
     Some(Finding {
-        remedy: Remedy::from(steps),
+        remedy: urgent.map_or_else(|| steps.into(), Remedy::from),
         // If a member is missing, also judge the risk as if all members on nodes were healthy
         // (`placement`). Otherwise, one more crash that stops the database would set `takes_quorum`
         // to false, and a CI check would pass just when things get worse.
@@ -75,7 +77,7 @@ fn consequence(
         Some(old) if old.size == 0 => {
             return (Severity::Medium, format!("{name} has not started yet"), String::new());
         }
-        Some(old) => (&**old, ". New members are not counted yet"),
+        Some(old) => (&**old, ". This does not depend on its new members"),
         None => (group, ""),
     };
     let stops = Stops::of(group, domains);
@@ -87,7 +89,7 @@ fn consequence(
         let impact = if group.placed > 0 { impact } else { String::new() };
         (Severity::Critical, format!("{name} {is} down"), impact)
     } else if group.gaps.contains(&Gap::NoPrimary) {
-        (Severity::High, format!("{name} needs a failover"), String::new())
+        (Severity::High, format!("{name} may take no writes now"), String::new())
     } else if group.tolerance == 0 {
         // The group can lose no further member. That is critical only if the audit can name a
         // failure domain that would stop it. If it cannot, as in a cluster with one host, no other
@@ -96,7 +98,7 @@ fn consequence(
         (severity, format!("{name} {would} stop if it lost another member"), String::new())
     } else if lost_by.is_empty() {
         let more = words::units(group, group.tolerance);
-        let impact = format!("it would still survive the loss of {more}{doubt}");
+        let impact = format!("even now, it would survive the failure of {more}{doubt}");
         (Severity::Medium, format!("{name} is short of members"), impact)
     } else {
         let title = format!("{name} {would} stop if {} failed now", words::any_of(&lost_by));
@@ -126,7 +128,7 @@ fn advice(view: &View<'_>, reason: DownReason, members: &[&Member]) -> Step {
     let first = &members[0].pod.key;
     match reason {
         DownReason::NodeNotReady => Step::inspect(
-            format!("wait for {nodes} to return, or run the command below for more advice"),
+            format!("wait for {nodes} to return. To act sooner, run the command below"),
             Command::quorate("why").operand(first),
         ),
         DownReason::NodeMissing => {
