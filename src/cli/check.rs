@@ -32,6 +32,7 @@ use crate::analysis::audit::{Finding, FindingKind, audit};
 use crate::analysis::extenders::managed_requests;
 use crate::analysis::unserved::unserved;
 use crate::api::{Object, Objects};
+use crate::config::SCHEDULER_NAME;
 use crate::config::extenders::GUIDE;
 use crate::framework::Registry;
 use crate::groups::Catalogue;
@@ -172,29 +173,26 @@ fn policies(findings: &[Finding], mistakes: &[String], forbidden: &[Str]) -> Adv
 /// Pods that wait for a scheduler that does not run.
 fn scheduler_names(unserved: &BTreeMap<Str, Vec<PodKey>>) -> AdvisedCheck {
     let Some(pod) = unserved.values().flatten().next() else {
-        let text = "no pod waits for a missing scheduler";
-        return AdvisedCheck::good("scheduler names", text);
+        return AdvisedCheck::good("scheduler names", "no pod waits for a missing scheduler");
     };
 
     let all = unserved.iter().map(|(name, pods)| {
         let pods = all_of(pods, NAMES_SHOWN_MAX);
         format!("no scheduler named {name} runs, so these pods wait: {pods}")
     });
-    let show = Command::kubectl("get")
-        .namespace(&pod.namespace)
-        .operands(["pod", &pod.name])
-        .flag("--output", "yaml");
-    let show = Step::inspect("check how schedulerName is spelled", show);
-    AdvisedCheck::problem("scheduler names", all.collect::<Vec<_>>().join("; "), show)
-        .then(start_scheduler())
+    let show = Command::kubectl("get").namespace(&pod.namespace).operands(["pod", &pod.name]);
+    let other = "correct schedulerName if it is misspelled, or start that scheduler";
+    let other = Step::inspect(other, show.flag("--output", "yaml"));
+    let step = if unserved.contains_key(SCHEDULER_NAME) { start_scheduler() } else { other };
+    AdvisedCheck::problem("scheduler names", all.collect::<Vec<_>>().join("; "), step)
 }
 
 fn start_scheduler() -> Step {
-    let other = "follow the runbook QuorateNotScheduling in the manual. Editing schedulerName \
-                 would restart healthy members";
+    let other = "if pods must start now, follow docs/runbooks/QuorateNotScheduling.md";
     let show = Command::kubectl("get pods --all-namespaces");
     let show = show.flag("--selector", "app.kubernetes.io/name=quorate");
-    Step::inspect("repair the pods of the scheduler. If there are none, install it", show)
+    Step::inspect("repair Quorate's pods. If there are none, follow docs/install.md", show)
+        .adding(Label::Risk, ["do not edit schedulerName now: that restarts healthy members"])
         .adding(Label::Or, [other])
 }
 
