@@ -15,11 +15,11 @@ use crate::snapshot::{Member, View};
 pub(crate) fn always_blocks(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
     let snapshot = view.snapshot();
     let works = |it: &&Member| !Health::of(view, &it.pod, it.node).is_down();
+    let covered = u32::try_from(group.pods.voters().filter(works).count()).unwrap_or(u32::MAX);
     let is_held = |member: &Member| {
         let budgets = snapshot.budgets().selecting(&member.pod);
         let counted = budgets.values().next().and_then(|budget| budget.counted(snapshot));
         let Some((object, mut allowance)) = counted else { return false };
-        let covered = u32::try_from(group.pods.voters().filter(works).count()).unwrap_or(u32::MAX);
         if allowance.expected > 0 && matches!(object.spec.min_available, Some(Count(_))) {
             // Such a budget counts only the pods that exist, and have got the label of their role.
             let missing = group.size.saturating_sub(covered);
