@@ -86,6 +86,22 @@ tests:
               runbook_url: docs/runbooks/QuorateDatabaseDown.md
       - { alertname: QuorateDatabaseDown, eval_time: 23m, exp_alerts: [*b] }
 
+  - name: a database that alternates between both outages pages, and one that changes once pages once
+    interval: 1m
+    input_series:
+      - *watcher
+      - *names
+      - { series: 'quorate_database_problem{namespace="shop", database="a", problem="down"}', values: 1x2 stale _x2 1x2 stale _x2 1x2 stale }
+      - { series: 'quorate_database_problem{namespace="shop", database="a", problem="no_primary"}', values: _x3 1x2 stale _x2 1x2 stale _x2 1x2 stale }
+      - { series: 'quorate_database_problem{namespace="shop", database="b", problem="no_primary"}', values: 1x2 stale }
+      - { series: 'quorate_database_problem{namespace="shop", database="b", problem="down"}', values: _x3 1x20 }
+    promql_expr_test:
+      - expr: 'count by (alertname, database) (count_over_time(ALERTS{alertstate="firing"}[20m]))'
+        eval_time: 16m
+        exp_samples:
+          - { labels: '{alertname="QuorateDatabaseWithoutPrimary", database="a"}', value: 1 }
+          - { labels: '{alertname="QuorateDatabaseDown", database="b"}', value: 1 }
+
   - name: each other problem has its alert, and what was left out is counted
     interval: 1m
     input_series:

@@ -56,9 +56,17 @@ groups:
             {{- else }}{{ $value }} databases have no quorum now.{{ end }}
           description: &why Run `quorate why{{ with $labels.database }} {{ $labels.namespace }}/{{ . }}{{ end }}`.
           runbook_url: docs/runbooks/QuorateDatabaseDown.md
+      # A database that alternates between both outages restarts both timers, so it gets a third one.
+      # After a single change, that part is true for less than 5 minutes.
       - alert: QuorateDatabaseWithoutPrimary
         expr: |-
           max by (namespace, database) (quorate_database_problem{problem="no_primary"})
+          or label_replace(
+            max by (namespace, database) (quorate_database_problem{problem=~"down|no_primary"})
+            and on (namespace, database) present_over_time(quorate_database_problem{problem="down"}[5m])
+            and on (namespace, database) present_over_time(quorate_database_problem{problem="no_primary"}[5m]),
+            "flapping", "true", "", ""
+          )
           or max(sum by (instance) (quorate_database_problems_left_out{problem="no_primary"})) > 0
         for: 5m
         keep_firing_for: 2m
