@@ -51,7 +51,8 @@ impl Invocation {
 
         let mut command = command.clone();
         command.connect(&self.connection());
-        command.to_string()
+        let line = command.to_string();
+        line.strip_prefix(OWN).map(|rest| format!("{} {rest}", self.program)).unwrap_or(line)
     }
 
     /// A command of a result, so that it works when copied.

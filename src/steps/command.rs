@@ -196,9 +196,9 @@ impl Command {
         Some((command, *is_needed))
     }
 
-    /// The arguments, if this is a command of Quorate.
+    /// The arguments, if this is a command of Quorate. One that feeds a pipe reads no cluster.
     pub(crate) fn own_arguments(&self) -> Option<Vec<&str>> {
-        (self.program == QUORATE).then(|| self.words())
+        (self.program == QUORATE && self.reader.is_none()).then(|| self.words())
     }
 
     /// None for a pipeline, which is more than one process.
@@ -214,7 +214,7 @@ impl Command {
     }
 
     pub(crate) fn connect(&mut self, flags: &[String]) {
-        if [KUBECTL, QUORATE].contains(&self.program) {
+        if self.program == KUBECTL || self.own_arguments().is_some() {
             self.connection = flags.to_vec();
         }
         for other in self.reader.iter_mut().chain(&mut self.fallback) {

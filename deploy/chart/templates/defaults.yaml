@@ -3,7 +3,7 @@
 {{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "clusterplacementpolicies.quorate.dev" }}
 {{- range ($crd.spec).versions }}
 {{- if has "selector" (dig "schema" "openAPIV3Schema" "properties" "spec" "required" list .) }}
-{{- fail "patience and requiredLevel need newer CustomResourceDefinitions, which Helm does not upgrade. Run this first: kubectl apply --server-side --force-conflicts -f deploy/chart/crds/" }}
+{{- fail "patience and requiredLevel need newer CustomResourceDefinitions, which Helm does not upgrade. Run this first: quorate crds | kubectl apply --server-side --force-conflicts -f -" }}
 {{- end }}
 {{- end }}
 apiVersion: quorate.dev/v1alpha1

@@ -26,8 +26,9 @@ pub(super) fn check(installed: Option<&[Value]>, repairs: bool) -> Option<Advise
         return (!installed.is_empty()).then(|| AdvisedCheck::good(NAME, "up to date"));
     }
 
-    let apply = Command::kubectl("apply --server-side --force-conflicts -f deploy/chart/crds/");
-    let step = Step::patch("apply the definitions, in the source folder of this version", apply);
+    let apply = Command::kubectl("apply --server-side --force-conflicts -f -");
+    let apply = Command::quorate("crds").pipe(apply);
+    let step = Step::patch("apply the definitions of this version", apply);
     Some(AdvisedCheck::problem(NAME, problems.join("; "), step))
 }
 

@@ -16,14 +16,28 @@ pub const SOON: Duration = Duration::from_secs(60);
 /// Runs a line in a shell, in the repository. `kubectl` and `helm` reach this control plane.
 pub fn try_shell(plane: &ControlPlane, line: &str) -> Output {
     let [kubectl, helm] = ["kubectl", "helm"].map(programs::shell_words);
-    let functions = format!(r#"kubectl() {{ {kubectl} "$@"; }}; helm() {{ {helm} "$@"; }}"#);
+    let functions = [("kubectl", &*kubectl), ("helm", &helm), ("quorate", r#""$PROGRAM""#)];
+    let functions = functions.map(|(name, words)| format!(r#"{name}() {{ {words} "$@"; }}"#));
     Command::new("sh")
-        .args(["-c", &format!("{functions}; {line}")])
+        .args(["-c", &format!("{}; {}", functions.join("; "), in_checkout(line))])
+        .env("PROGRAM", env!("CARGO_BIN_EXE_quorate"))
         .env("KUBECONFIG", plane.kubeconfig(ADMIN))
         .env("HOME", plane.file("home"))
         .current_dir(env!("CARGO_MANIFEST_DIR"))
         .output()
         .unwrap()
+}
+
+/// The manual of a release names its published files. The tests run before these exist.
+fn in_checkout(line: &str) -> String {
+    let version = env!("CARGO_PKG_VERSION");
+    let files = format!("-f {}/releases/download/v{version}", env!("CARGO_PKG_REPOSITORY"));
+    let line = line.replace(&format!("{files}/install.yaml"), "-k deploy/");
+    let line = line.replace(&files, "-f deploy");
+    match line.split(' ').find(|word| word.starts_with("oci://")) {
+        Some(chart) => line.replace(&format!("{chart} --version {version}"), "deploy/chart"),
+        None => line,
+    }
 }
 
 /// The output of a line that must succeed.
