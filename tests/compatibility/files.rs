@@ -7,10 +7,11 @@ use flate2::read::GzDecoder;
 use quorate::groups::Preset;
 use serde_json::Value;
 
-use super::{fields, json, path, read};
+use super::{fields, json, path, read, releases};
+use crate::command::run;
 
-/// The releases that have a dump, a Move, presets and a timeline.
-const RELEASES: [&str; 6] = ["e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412", "c62d7c62"];
+/// The first release with a dump, presets and a timeline.
+const OLDEST: &str = "e0ed4b8";
 
 /// Unpacks an archive of a release into a folder of its own.
 fn unpacked(release: &str, archive: &str, folder: &str) -> PathBuf {
@@ -35,16 +36,16 @@ fn is_within(old: &Value, new: &Value) -> bool {
 
 #[test]
 fn a_dump_a_move_and_a_policy_lose_no_field() {
-    for release in RELEASES {
+    for release in releases("dump.json") {
         let file = format!("tests/compatibility/{release}/dump.json");
         let folder = format!("tests/compatibility/{release}");
         let again = json(&format!(
             "dump --snapshot {file} --snapshot {folder}/move.yaml --snapshot {folder}/policy.yaml"
         ));
 
-        let dump: Value = serde_json::from_str(&read(release, "dump.json")).unwrap();
+        let dump: Value = serde_json::from_str(&read(&release, "dump.json")).unwrap();
         let others = ["move.yaml", "policy.yaml"]
-            .map(|file| serde_saphyr::from_str::<Value>(&read(release, file)).unwrap());
+            .map(|file| serde_saphyr::from_str::<Value>(&read(&release, file)).unwrap());
         for old in dump["items"].as_array().unwrap().iter().chain(&others) {
             assert!(
                 again["items"].as_array().unwrap().iter().any(|new| is_within(old, new)),
@@ -124,6 +125,20 @@ fn an_accept_file_keeps_its_whole_reasons() {
 }
 
 #[test]
+fn an_accept_file_keeps_accepting_its_obstacle() {
+    let folder = "tests/compatibility/0d72ada3";
+    let line = format!("what-if upgrade {folder}/obstacle.json --fail-on blocked -o json");
+    run(&line, &[]).exits(1);
+    let answer = run(&line, &["--accept", &format!("{folder}/accept.txt")]);
+    answer.exits(0);
+
+    let old: Value = serde_json::from_str(&read("0d72ada3", "upgrade.json")).unwrap();
+    for field in ["/outcome", "/obstacles/0/kind", "/obstacles/0/object", "/obstacles/0/accepted"] {
+        assert_eq!(answer.json().pointer(field), Some(old.pointer(field).unwrap()));
+    }
+}
+
+#[test]
 fn stored_answers_decide_the_verdict() {
     let file = "tests/compatibility/9183ded6/answers.json";
     let report = json(&format!("--snapshot {file} --if-lost zone=c -o json"));
@@ -141,7 +156,7 @@ fn a_short_experiment_has_the_same_nodes_and_databases() {
 
 #[test]
 fn a_dump_gets_the_same_verdict() {
-    for release in RELEASES {
+    for release in releases("dump.json") {
         let file = format!("tests/compatibility/{release}/dump.json");
         let report = json(&format!("--snapshot {file} -o json"));
         let findings = report["findings"].as_array().unwrap().iter();
@@ -153,9 +168,10 @@ fn a_dump_gets_the_same_verdict() {
 
 #[test]
 fn preset_files_are_read_and_find_their_databases() {
-    for (release, expected) in RELEASES.into_iter().zip([7, 8, 8, 8, 8, 8]) {
+    for release in releases("inputs.tar.gz") {
+        let expected = if release == OLDEST { 7 } else { 8 };
         let file = format!("tests/compatibility/{release}/dump.json");
-        let folder = unpacked(release, "inputs.tar.gz", "presets").join("config/presets");
+        let folder = unpacked(&release, "inputs.tar.gz", "presets").join("config/presets");
         let mut count = 0;
         for preset in fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path()) {
             let name = preset.file_stem().unwrap().to_str().unwrap();
@@ -175,20 +191,20 @@ fn preset_files_are_read_and_find_their_databases() {
 
 #[test]
 fn the_oldest_timeline_plays() {
-    play_timelines(&RELEASES[..1]);
+    play_timelines([OLDEST.to_owned()]);
 }
 
 #[test]
 #[ignore = "needs an optimized build"]
 fn the_later_timelines_play() {
-    play_timelines(&RELEASES[1..]);
+    play_timelines(releases("timeline-fields.txt").filter(|release| release != OLDEST));
 }
 
-fn play_timelines(releases: &[&str]) {
+fn play_timelines(releases: impl IntoIterator<Item = String>) {
     for release in releases {
         let file = format!("tests/compatibility/{release}/dump.json");
         let folder =
-            unpacked(release, "inputs.tar.gz", "timeline").join("simulations/service-catalog");
+            unpacked(&release, "inputs.tar.gz", "timeline").join("simulations/service-catalog");
         let report = json(&format!(
             "simulate --snapshot {file} --timeline {} --compare parity -o json",
             folder.display()
@@ -197,7 +213,7 @@ fn play_timelines(releases: &[&str]) {
         let row = &report["compare"][0];
         assert!(report["days"] == 30 && row["exposedSeconds"].as_u64() > Some(0), "{report}");
         let found = fields(&report, "");
-        let released = read(release, "timeline-fields.txt");
+        let released = read(&release, "timeline-fields.txt");
         assert_eq!(released.lines().find(|field| !found.contains(*field)), None);
     }
 }
@@ -206,9 +222,9 @@ fn play_timelines(releases: &[&str]) {
 fn all_chart_values_exist() {
     let names = |values: &str| fields(&serde_saphyr::from_str(values).unwrap(), "");
     let current = names(include_str!("../../deploy/chart/values.yaml"));
-    for release in ["81d88c8"].into_iter().chain(RELEASES) {
+    for release in releases("installation.tar.gz").filter(|release| release != "1a58461") {
         let file =
-            unpacked(release, "installation.tar.gz", "chart").join("deploy/chart/values.yaml");
+            unpacked(&release, "installation.tar.gz", "chart").join("deploy/chart/values.yaml");
         let released = names(&fs::read_to_string(file).unwrap());
         assert_eq!(released.difference(&current).next(), None, "{release}");
     }

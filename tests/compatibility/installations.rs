@@ -4,7 +4,7 @@
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::Value;
 
-use super::{path, read};
+use super::{path, read, releases};
 use crate::check::live::{SOON, follow, problems, shell, try_shell};
 use crate::command::quorate;
 use crate::control_plane::{ControlPlane, Options, free_port, get, node, pod, wait_for};
@@ -70,7 +70,7 @@ fn the_first_release_upgrades_with_its_overlay() {
 #[ignore = "needs the control plane"]
 fn the_second_release_upgrades_with_kubectl() {
     let plane = install("81d88c8", "kubectl apply -k deploy/");
-    upgrade(&plane, "-k deploy/");
+    upgrade(&plane, "    kubectl apply");
     check_upgraded(&plane, "81d88c8");
 }
 
@@ -82,7 +82,7 @@ fn the_released_chart_upgrades_with_all_its_values() {
         "helm install quorate deploy/chart --namespace quorate-system --create-namespace \
          --values deploy/chart/values.yaml --set image.repository=registry.example/quorate",
     );
-    upgrade(&plane, "chart/crds/");
+    upgrade(&plane, "quorate crds");
     upgrade(&plane, "helm upgrade");
     check_upgraded(&plane, "81d88c8");
     plane.cluster().wait_until_served("/apis/quorate.dev/v1alpha1/moves");
@@ -129,6 +129,13 @@ fn the_chart_with_alerts_by_database_upgrades_and_keeps_its_moves() {
     check_chart_with_repair("c62d7c62");
 }
 
+#[test]
+#[ignore = "needs the control plane"]
+fn each_later_chart_upgrades_and_keeps_its_moves() {
+    let later = releases("move.yaml").filter(|name| name == "0d72ada3" || name.contains('.'));
+    later.for_each(|release| check_chart_with_repair(&release));
+}
+
 fn check_chart_with_repair(release: &str) {
     let plane = install(
         release,
@@ -142,7 +149,7 @@ fn check_chart_with_repair(release: &str) {
     let stored: Value = serde_saphyr::from_str(&read(release, "move.yaml")).unwrap();
     plane.cluster().post(moves, &stored).unwrap();
 
-    upgrade(&plane, "chart/crds/");
+    upgrade(&plane, "quorate crds");
     upgrade(&plane, "helm upgrade");
     let kept = plane.cluster().get_path(&format!("{moves}/queue-1")).unwrap();
     assert_eq!([&kept["spec"], &kept["status"]], [&stored["spec"], &stored["status"]]);
@@ -162,7 +169,7 @@ fn defaults_for_all_databases_ask_for_the_new_definitions() {
     shell(&plane, reuse);
     let with_patience = format!("{reuse} --set patience=7d");
     let refused = try_shell(&plane, &with_patience);
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("chart/crds/"), "{refused:?}");
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("quorate crds"), "{refused:?}");
 
     follow(&plane, "an optional .spec.selector");
     shell(&plane, &with_patience);

@@ -19,7 +19,8 @@
 //! `restored.json` is the dump by c62d7c62 of a real API server, after its daemon has placed pods
 //! without owners, as after a restore. `failover.json` is its dump of a database without a working
 //! primary.
-//! `.ci/api` writes and checks `plugin-api.txt`.
+//! `upgrade.json` is the forecast by 0d72ada3 for its dump `obstacle.json` and its `accept.txt`.
+//! From that release on, `record.py` writes the other files. `.ci/api` checks `plugin-api.txt`.
 
 mod files;
 mod installations;
@@ -33,8 +34,19 @@ use serde_json::Value;
 
 use crate::command::{quorate, tested_presets};
 
-const RELEASES: [&str; 8] =
-    ["1a58461", "81d88c8", "e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412", "c62d7c62"];
+/// The releases that have this file.
+fn releases(file: &str) -> impl Iterator<Item = String> {
+    let folders = std::fs::read_dir(path("", "")).unwrap().map(|entry| entry.unwrap());
+    let folders = folders.filter(|folder| folder.path().join(file).exists());
+    let names = BTreeSet::from_iter(folders.map(|it| it.file_name().into_string().unwrap()));
+    assert!(names.len() > 5, "{file}: {names:?}");
+    names.into_iter()
+}
+
+/// This file of all releases, one after the other.
+fn read_all(file: &str) -> String {
+    releases(file).map(|release| read(&release, file)).collect()
+}
 
 fn path(release: &str, file: &str) -> String {
     format!("{}/tests/compatibility/{release}/{file}", env!("CARGO_MANIFEST_DIR"))
@@ -68,7 +80,7 @@ fn fields(value: &Value, path: &str) -> BTreeSet<String> {
 fn all_commands_and_flags_exist() {
     let mut program = quorate::cli::Cli::command();
     program.build();
-    for line in RELEASES.map(|release| read(release, "flags.txt")).concat().lines() {
+    for line in read_all("flags.txt").lines() {
         let (flags, names): (Vec<_>, Vec<_>) =
             line.split(' ').partition(|word| word.starts_with('-'));
         let command =
@@ -89,9 +101,9 @@ fn all_commands_and_flags_exist() {
 #[test]
 fn all_json_fields_exist() {
     let mut promised: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for release in RELEASES {
+    for release in releases("fields.yaml") {
         let commands: BTreeMap<String, BTreeMap<String, String>> =
-            serde_saphyr::from_str(&read(release, "fields.yaml")).unwrap();
+            serde_saphyr::from_str(&read(&release, "fields.yaml")).unwrap();
         for (command, objects) in commands {
             let paths = objects.iter().flat_map(|(object, names)| {
                 names.split(' ').map(|name| format!("{}.{name}", object.trim_end_matches('.')))
@@ -128,15 +140,14 @@ fn the_first_schema_of_the_audit_has_its_types_and_names() {
 
 #[test]
 fn all_metrics_exist() {
-    for name in RELEASES.map(|release| read(release, "metrics.txt")).concat().lines() {
+    for name in read_all("metrics.txt").lines() {
         assert!(quorate::metrics::families().iter().any(|family| family.name == name), "{name}");
     }
 }
 
 #[test]
 fn recordings_replay_to_the_same_calls() {
-    for release in ["1a58461", "81d88c8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412", "c62d7c62"]
-    {
+    for release in releases("recording.jsonl") {
         let report =
             json(&format!("replay tests/compatibility/{release}/recording.jsonl --output json"));
         assert!(report["effects"] == 2 && report["divergence"].is_null(), "{release}: {report}");

@@ -27,7 +27,7 @@ mod second {
     }
 }
 
-/// The releases from 1ead4f7 to c62d7c62 have the same example.
+/// The releases from 1ead4f7 to 0d72ada3 have the same example.
 #[allow(dead_code, reason = "its `main` is the whole program; its own test runs")]
 mod third {
     include!("e0ed4b8/custom_plugin.rs.in");
