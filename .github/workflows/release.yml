@@ -1,5 +1,5 @@
 # A tag builds a release, pushes its image and chart, and creates a draft: deploy/releasing.md.
-# A manual run is a rehearsal, even on a tag. It builds the same files, and pushes nothing.
+# A manual run is a rehearsal, even on a tag. It runs the same tests and builds, and pushes nothing.
 name: Release
 
 on:
@@ -17,7 +17,6 @@ env:
 jobs:
   names:
     runs-on: ubuntu-24.04
-    timeout-minutes: 5
     outputs:
       image: ${{ steps.names.outputs.image }}
       version: ${{ steps.names.outputs.version }}
@@ -26,7 +25,9 @@ jobs:
         with:
           persist-credentials: false
       - name: Compare the tag with Cargo.toml, the chart and the changelog
-        run: .ci/release notes "$TAG"
+        run: .ci/release notes "${TAG:-v$(.ci/release version)}" >> "$GITHUB_STEP_SUMMARY"
+      - name: Check that the release was prepared for this repository
+        run: .ci/release homepage | grep -ixF "https://github.com/$GITHUB_REPOSITORY"
       - name: Name the image
         id: names
         # Registries accept only lower case.
@@ -36,7 +37,6 @@ jobs:
 
   tests:
     needs: names
-    if: github.event_name == 'push'
     uses: ./.github/workflows/full.yml
 
   linux:
@@ -49,7 +49,6 @@ jobs:
           - arch: arm64
             runner: ubuntu-24.04-arm
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 60
     env:
       IMAGE: ${{ needs.names.outputs.image }}
       VERSION: ${{ needs.names.outputs.version }}
@@ -92,7 +91,6 @@ jobs:
           - arch: arm64
             target: aarch64-apple-darwin
     runs-on: macos-15
-    timeout-minutes: 60
     env:
       ARCH: ${{ matrix.arch }}
       TARGET: ${{ matrix.target }}
@@ -121,7 +119,6 @@ jobs:
   pack:
     needs: [names, linux, macos]
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
     env:
       IMAGE: ${{ needs.names.outputs.image }}
     steps:
@@ -152,7 +149,6 @@ jobs:
     needs: [names, tests, pack]
     if: github.event_name == 'push'
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
     permissions:
       contents: write # the draft
       packages: write # the image and the chart
