@@ -207,8 +207,9 @@ impl Procedure<'_> {
         let kept = if is_kept { " (the old volume is kept, unused)" } else { "" };
 
         let loss = match doubt {
-            _ if !self.planned.new_volumes => (!pod.has_claims())
-                .then(|| format!("pod {name} has no claim, so it loses any data on its node")),
+            _ if !self.planned.new_volumes => (!pod.has_claims()).then(|| {
+                format!("pod {name} has no volume claim, so it loses any data in the move")
+            }),
             _ if self.replacement().is_some_and(|procedure| procedure.moves_data) => None,
             Some(gap) => Some(format!(
                 "pod {name} starts empty{kept}. The others may have no copy, because {gap}. Check \
@@ -249,8 +250,8 @@ impl Procedure<'_> {
                         check this first";
         let unproven = (!self.replacement().is_some_and(has_proof)).then(|| unproven.to_owned());
         let untested = caution.is_none() && self.replacement().is_none_or(|it| it.tested.is_none());
-        let untested =
-            untested.then(|| "Quorate has not tested this move with such a database".to_owned());
+        let untested = untested
+            .then(|| "Quorate has not tested this move for this type of database".to_owned());
         let wide = "Too many nodes reach the old volume to close them all, so evict the new pod \
                     again if it starts with the old claim";
         let wide = volumes::home_nodes(self.view, pod).is_none().then(|| wide.to_owned());

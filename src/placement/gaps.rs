@@ -145,14 +145,14 @@ impl fmt::Display for Gap {
             }
             Self::Label { key, nodes } => write!(f, "nodes {} have no label {key}", names(nodes)),
             Self::DataLocation => f.write_str(
-                "its Longhorn volumes have one replica each, and those of several members may \
-                 share a host",
+                "its Longhorn volumes have only one replica each. The data of several members may \
+                 be on the same host",
             ),
             Self::Dependency(name) if name.is_empty() => {
                 f.write_str("it needs another database, whose address cannot be read")
             }
             Self::Dependency(name) => write!(f, "it needs {name}, which is no known database"),
-            Self::Copies(text) => write!(f, "nothing shows that {text}"),
+            Self::Copies(text) => write!(f, "Quorate cannot tell whether {text}"),
             Self::Overlay => f.write_str("a patch, a variable or another file may change it"),
             Self::Provisioner(class) => write!(
                 f,

@@ -1,4 +1,4 @@
-//! Which single failures stop a database. Every command, figure and status asks [`Stops::of`].
+//! Which single failures stop a database. Maps, figures and statuses ask [`Stops::of`].
 //!
 //! Counting the members in each domain is not enough. Kafka also stops if its ZooKeeper does, and
 //! an outage is not certain if the quorum rule is in doubt. If each report handled these cases

@@ -155,26 +155,18 @@ pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> 
     let is_rebuild = found.nodes_to_rebuild.is_some();
     let pods = if is_rebuild { "them" } else { "the lost pods" };
     let is_unsafe = plan.is_safe == Some(false) && plan.first_pending.is_none();
-    let fix = match is_unsafe {
-        true => format!("{}, but only after such a loss.", action(plan)),
-        false => nodes_verdict(plan, pods),
-    };
     if !is_rebuild && plan.is_safe == Some(true) && plan.nodes() == 0 {
         return String::new();
-    } else if !is_rebuild && !is_unsafe {
-        return format!("\n{}{}", screen.wrap("", &fix), nodes_table(plan, screen));
     }
-    let title = match is_rebuild {
-        true => "if the nodes never came back, these pods would need new volumes",
-        false => "the lost pods cannot be placed safely",
+    let (title, risk) = match is_rebuild {
+        true => ("the stranded pods would need new volumes", "a new volume starts empty"),
+        false => ("the lost pods would need room on other nodes", ""),
     };
-    let card = Card::new("Afterwards", Tone::Warning, title)
-        .say(Label::Fix, &fix)
-        .say(
-            Label::Risk,
-            if is_rebuild { "a pod with a new volume starts without its data" } else { "" },
-        )
-        .say(Label::Risk, &if is_unsafe { why_unsafe(plan) } else { String::new() });
+    let fix = if is_unsafe { action(plan) } else { nodes_verdict(plan, pods) };
+    let rest = if is_unsafe { "even so, the next failure could stop a database" } else { "" };
+    let card = Card::new("If the loss were permanent", Tone::Warning, title);
+    let card = card.say(Label::Fix, &format!("only in that case: {fix}"));
+    let card = card.say(Label::Risk, rest).say(Label::Risk, risk);
     format!("\n{}{}", card.text(screen), nodes_table(plan, screen))
 }
 
@@ -190,7 +182,7 @@ fn reason(obstacle: &Obstacle) -> String {
         Obstacle::NoDatabase => "the pods are no database that Quorate knows".to_owned(),
         Obstacle::Fragile => "a database has no redundancy".to_owned(),
         Obstacle::TooFewDomains { level } => {
-            format!("there are too few {}s for a database to survive the loss of one", word(level))
+            format!("too few {0}s have nodes, so a {0} failure would stop a database", word(level))
         }
         Obstacle::Unlabelled { level } => format!("some nodes have no label {level}"),
     }

@@ -226,11 +226,8 @@ impl Line {
         } else if self.label == Label::Run && self.texts.len() > 1 {
             // A block is pasted by whole lines, which must not have a label.
             let is_hint = self.texts.iter().all(|it| it.starts_with('#'));
-            let label = if is_hint {
-                "  Run:    (only if you are sure, and without the #)"
-            } else {
-                "  Run:"
-            };
+            let hint = "  Run:    (commented out for safety: to run these lines, remove each #)";
+            let label = if is_hint { hint } else { "  Run:" };
             format!("{}\n{}", screen.paint(tone, label), lines(4))
         } else {
             start + lines(INDENT).trim_start_matches(' ')

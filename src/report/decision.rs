@@ -110,22 +110,14 @@ fn choice(report: &Explanation, node: &Str) -> String {
 pub(super) fn zones(report: &Explanation, screen: &Screen) -> String {
     let mut text = String::new();
     for zone in &report.zones {
-        let reasons = zone.reasons.iter();
-        let reasons = reasons.map(|own| format!("{} {}", own.nodes, own.reason));
-        let reasons = reasons.collect::<Vec<_>>().join("; ");
-        let state = match (zone.feasible, reasons.is_empty()) {
-            (0, _) => reasons,
-            (fit, true) => format!("{fit} of {} nodes fit", zone.nodes),
-            (fit, false) => format!("{fit} of {} nodes fit; {reasons}", zone.nodes),
-        };
-        let line = screen.wrap("    ", &format!("{}: {state}", zone.zone));
-        text += line.strip_prefix("  ").unwrap_or(&line);
+        let count = format!("Zone {}: {} of {} nodes fit", zone.zone, zone.feasible, zone.nodes);
+        text += &screen.wrap("  ", &count);
+        for own in &zone.reasons {
+            text += &screen.wrap("    ", &format!("{} rejected: {}", own.nodes, own.reason));
+        }
     }
-    if text.is_empty() {
-        text
-    } else {
-        format!("\nWhy nodes reject the pod, by zone (a node can have several reasons):\n{text}")
-    }
+    let title = "Where the pod fits (a node can be rejected for several reasons):";
+    if text.is_empty() { text } else { format!("\n{title}\n{text}") }
 }
 
 /// What each plugin rejects, and the best nodes.

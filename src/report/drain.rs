@@ -83,9 +83,10 @@ fn pending(report: &DrainReport) -> impl Iterator<Item = Card> {
         let card = Card::new("Pending", Tone::Warning, title);
         match reason {
             Some(reason) => card.say(Label::Cause, reason),
-            None => card
-                .say(Label::Cause, "no other node fits")
-                .say(Label::Fix, "add a node before the drain, or uncordon this one afterwards"),
+            None => card.say(Label::Cause, "no other node fits").say(
+                Label::Fix,
+                "first add a node of the same type and zone, or uncordon afterwards",
+            ),
         }
     })
 }
@@ -99,13 +100,15 @@ pub(super) fn doubts(
     by_reason(doubts).map(|(reason, groups)| {
         let title = format!("the effect on {} is not known", names.all_of(groups));
         let card = Card::new("Unknown", Tone::Warning, title).say(Label::Cause, reason);
+        let card = card.say(Label::Fix, "run the audit, and follow its advice");
         card.command(Label::More, call.line(&Command::quorate("audit")))
     })
 }
 
 pub(super) fn unknown_returns(pods: &BTreeMap<String, String>) -> impl Iterator<Item = Card> {
     by_reason(pods).map(|(reason, pods)| {
-        let title = format!("{} may not start again", all_of(pods, NAMES_SHOWN_MAX));
+        let title =
+            format!("{} may not become ready after a restart", all_of(pods, NAMES_SHOWN_MAX));
         let card = Card::new("Unknown", Tone::Warning, title).say(Label::Cause, reason);
         card.say(Label::Fix, "check that each new pod is ready before you drain the next node")
     })
@@ -121,8 +124,8 @@ fn by_reason<'a, R: Ord>(
 
 pub(super) fn unknown_budgets_text(databases: &BTreeSet<String>, screen: &Screen) -> String {
     let text = format!(
-        "Not checked: the PodDisruptionBudgets that an operator creates for {}. Quorate sees them \
-         only in a running cluster.",
+        "Not checked: the PodDisruptionBudgets that an operator creates for {}. Once the \
+         files are deployed, run the forecast on that cluster for a full answer.",
         all_of(databases, NAMES_SHOWN_MAX)
     );
     if databases.is_empty() { String::new() } else { format!("\n{}", screen.wrap("", &text)) }

@@ -95,7 +95,7 @@ pub(super) fn names(map: &Map) -> Names {
 fn unread(charts: usize) -> Option<String> {
     let were = if charts == 1 { "was" } else { "were" };
     (charts > 0)
-        .then(|| format!("{} {were} not read, and may have databases.", counted(charts, "chart")))
+        .then(|| format!("{} {were} not read, and may add databases.", counted(charts, "chart")))
 }
 
 /// The sentence about the working databases that a single failure would stop, if there are any.

@@ -20,8 +20,8 @@ const NAMES_SHOWN_MAX: usize = 3;
 const REASONS_SHOWN_MAX: usize = 3;
 const ASSUMPTIONS_SHOWN_MAX: usize = 20;
 const WAIT: &str = "after such a failure, bring the lost nodes back";
-const TAINT: &str = "once the lost node is surely powered off, taint it as out-of-service. Until \
-                     then, pods of StatefulSets and pods with volumes do not move";
+const TAINT: &str = "after such a failure, make sure that the node is off. Then taint it as \
+                     out-of-service, so that Kubernetes restarts the pods elsewhere";
 
 /// Which databases of a namespace, or of all, stop if the given failure domains fail.
 pub fn if_lost_text(if_lost: &IfLost, namespace: Option<&str>, screen: &Screen) -> String {
@@ -76,6 +76,7 @@ pub(crate) fn loss_text(
         Card::new("Outage", Tone::Danger, format!("{name} {}", outage.would()))
             .say(Label::Cause, &cause)
             .say(Label::Impact, outage.end())
+            .say(Label::Fix, "act now, before such a failure. The command below says how")
             .command(Label::More, invocation.line(&fix))
             .about(name, [])
     });

@@ -37,7 +37,8 @@ pub(crate) fn upgrade_text(
     let opening = opening(&report.now.down, report.now.unread_charts, names);
     let other = which(report.now.down.len(), report.now.unread_charts > 0);
     let effects = |it: &UpgradeReport| effects(it, other);
-    let mut text = screen.headline(&format!("{opening}{} {}", outcome(first), effects(first)));
+    let mut text =
+        screen.headline(&format!("{opening}{} {}", outcome(first, false), effects(first)));
     if first.outcome != Ending::Finishes && !first.cordoned.is_empty() {
         let nodes = all_of(&first.cordoned, most);
         text += &paragraph(&format!("First uncordon {nodes}, and ask again when all pods run."));
@@ -64,12 +65,12 @@ pub(crate) fn upgrade_text(
     if let Some((second, platform)) = second.zip(report.replacing_platform) {
         let same = format!("The result is the same if {platform} replaces the nodes.");
         let also = Some(effects(second)).filter(|it| *it != effects(first)).unwrap_or_default();
-        let other = format!("For comparison: {} {also}", outcome(second));
+        let other = format!("{} {also}", outcome(second, true));
         let is_same = second.replace && also.is_empty();
         text += &paragraph(if is_same && second.outcome == first.outcome { &same } else { &other });
         text += &obstacles_text(second, &first.obstacles, most, invocation, screen);
     }
-    let gates = "The exit code ignores the replacement of nodes, unless you add --replace.";
+    let gates = "Without --replace, --fail-on stop,blocked judges only a reboot of the nodes.";
     let notes = (first.replace != report.replace).then_some(gates).into_iter().chain(hint);
     let last = "This assumes that restarted pods recover, and that no blocked drain is forced.";
     text + "\n" + &notes.chain([last]).map(|note| screen.wrap("", note)).collect::<String>()
@@ -119,8 +120,9 @@ fn unknown(report: &UpgradeReport) -> BTreeMap<String, String> {
     all
 }
 
-fn outcome(report: &UpgradeReport) -> String {
-    let how = if report.replace { "Replacing" } else { "Rebooting" };
+fn outcome(report: &UpgradeReport, is_second: bool) -> String {
+    let hows = [["Rebooting", "Replacing"], ["By contrast, rebooting", "By contrast, replacing"]];
+    let how = hows[usize::from(is_second)][usize::from(report.replace)];
     let outcome = match report.outcome {
         Ending::Finishes => {
             &format!("would finish{}", unless(&report.unknown_budgets, &report.now))

@@ -276,8 +276,8 @@ impl Detail<'_> {
             let reason = report.unblock.first().filter(|_| report.feasible == 0);
             let reason = reason.filter(|_| report.down.is_none());
             let reason = reason.map_or_else(String::new, |it| format!(" {}", sentence(&it.cause)));
-            let fits =
-                format!("It would fit on {} of the {} nodes now", report.feasible, report.nodes);
+            let Explanation { feasible, nodes, .. } = report;
+            let fits = format!("If it were created again, {feasible} of {nodes} nodes would fit");
             let fits = format!("Pod {} is on node {node}. {fits}.{reason}", name(report));
             let taken = report.taken.as_ref().filter(|_| report.feasible > 0);
             let taken = taken.map(|taken| format!(" {}", sentence(&have(taken))));

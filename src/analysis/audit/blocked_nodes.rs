@@ -225,8 +225,8 @@ impl DrainObstacle<'_> {
             Self::Overlap(places) => budgets.overlap(places, pods),
             Self::Refusal(budget) => budget.refusal(pods),
             Self::Pending(budget, cause) => format!(
-                "PodDisruptionBudget {} allows only {} to be down, but {} cannot start on another \
-                 node{}",
+                "PodDisruptionBudget {} allows only {} to be down, but {} would be down together. \
+                 They cannot start on another node{}",
                 budget.key(),
                 counted(budget.allowance.disruptions() as usize, "pod"),
                 pods.unwrap_or("each node has several that"),

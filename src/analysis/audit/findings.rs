@@ -185,13 +185,10 @@ impl<'a> Findings<'a> {
             let wide = if key.namespace.is_empty() { "Cluster" } else { "" };
             let kind = format!("{wide}PlacementPolicy");
             let gaps = &self.view.snapshot().gaps;
+            let fix = format!("correct {} of the policy", field.as_deref().unwrap_or("the spec"));
             self.add(Finding {
                 places: gaps.places_of(&kind, &key.namespace, &key.name).to_vec(),
-                remedy: Remedy {
-                    field,
-                    resource: Some(policy.clone()),
-                    .."correct the policy".into()
-                },
+                remedy: Remedy { field, resource: Some(policy.clone()), ..fix.into() },
                 ..Finding::about_cluster(severity, FindingKind::Policy).saying(&title, &problem, "")
             });
         }
@@ -226,7 +223,7 @@ impl<'a> Findings<'a> {
         let all = primaries.total;
         let cause = format!("it runs {most} of the {all} primaries in the cluster");
         self.add(Finding {
-            remedy: format!("switch {} primaries over to other hosts", most - ideal).into(),
+            remedy: format!("do a switchover in {} of these databases", most - ideal).into(),
             domains: vec![worst.node.clone()],
             ..Finding::about_cluster(Severity::Medium, FindingKind::PrimariesPileUp)
                 .saying(&title, &cause, "")
@@ -426,11 +423,8 @@ impl<'a> Findings<'a> {
         let (one, pinned) = held?;
         let pods: Vec<Str> = pinned.iter().map(|member| member.pod.key.name.clone()).collect();
         let preposition = if one.level.key == *HOST { "on" } else { "in" };
-        Some(format!(
-            "Volumes keep {} {preposition} {}",
-            words::names(&pods),
-            words::stop(&one.stop)
-        ))
+        let place = words::stop(&one.stop);
+        Some(format!("The data of {} is stored {preposition} {place}", words::names(&pods)))
     }
 
     fn add_infeasible(

@@ -181,5 +181,8 @@ fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSe
             Label::Or,
             occupied.is_empty().then_some("change what keeps it off the nodes there"),
         )
-        .adding(Label::Or, away.map(|names| format!("move the stateless pods {names} away{note}")))
+        .adding(
+            Label::Or,
+            away.map(|names| format!("make room: move {names} to other nodes{note}")),
+        )
 }

@@ -56,7 +56,7 @@ fn finding(
     };
     let word = words::level(&level.key);
     let title = format!("the failover of {databases} would be late if {place} failed");
-    let cause = format!("all pods of the operator {name} run there");
+    let cause = format!("that {word} has all pods of the operator {name}");
     let impact = format!("the failover would wait {REPLACED_AFTER} for a new operator pod");
     Some(Finding {
         places: remedies.places_of_pods(std::iter::empty(), pods),

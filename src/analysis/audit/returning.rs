@@ -37,7 +37,7 @@ pub(super) fn finding(
     let plan = Command::quorate("plan").namespace(&group.key.namespace);
     let name = words::name(view.snapshot(), &group.key);
     let place = words::domain(&level.key, &domain);
-    let title = format!("{name} will be at risk when all members are back");
+    let title = format!("{name} will still be at risk after it has recovered");
     let cause = format!("the volumes of {} are in {place}", words::share(group, members));
     let text = format!("when all members are ready, move members out of {place}");
     let impact = format!("it would then stop if {place} failed");

@@ -64,7 +64,7 @@ pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> 
     };
     let title = format!("{} has no redundancy", words::name(remedies.snapshot, &group.key));
     let impact =
-        format!("it would stop if any one {} failed, in any placement", words::unit(group));
+        format!("wherever it runs, it would stop if any one {} failed", words::unit(group));
     Some(Finding {
         remedy: remedies.tolerate(group),
         ..Finding::about(group, severity, kind).saying(&title, &words::rule(group), &impact)

@@ -19,7 +19,7 @@ use crate::steps::{Command, Label, Step};
 /// The field for the number of members in a StatefulSet that no operator manages.
 const STATEFUL_SET_REPLICAS: &str = "spec.replicas";
 
-const KARPENTER_HOSTS: &str = "also require pod anti-affinity, or Karpenter removes the new hosts";
+const KARPENTER_HOSTS: &str = "set required pod anti-affinity too, so that Karpenter keeps them";
 
 impl Remedies<'_> {
     /// Returns the advice to run at most `allowed` pods of a budget on each node, which is as many
@@ -35,9 +35,9 @@ impl Remedies<'_> {
         let nodes = self.snapshot.nodes().present().len();
         let pods = budget.pods() as usize;
         let missing = pods.div_ceil(allowed.max(1)).saturating_sub(nodes);
-        let add = (missing > 0).then(|| format!("add {}. Then ", counted(missing, "node")));
+        let add = (missing > 0).then(|| format!("add {}, and ", counted(missing, "node")));
         let add = add.unwrap_or_default();
-        let text = format!("{add}spread these pods, with at most {allowed} on each node");
+        let text = format!("{add}spread all {pods} pods, with at most {allowed} on each node");
         let place = match budget.custom_owner() {
             Some(owner) => format!("Set that in the {} {}, which owns it", owner.kind, owner.name),
             None => "If an operator owns it, change the custom resource".to_owned(),
@@ -98,7 +98,7 @@ impl Remedies<'_> {
             HOST => Some(KARPENTER_HOSTS.to_owned()),
             _ if needed > ZONES_WANTED && needed as usize > known => None,
             _ => Some(format!(
-                "for Karpenter, first let its NodePool allow {}. Then give the members a \
+                "to get them from Karpenter, allow {} in its NodePool. Then give the members a \
                  DoNotSchedule spread constraint on {level}, with minDomains: {needed}",
                 words::levels(level, needed),
             )),

@@ -102,7 +102,8 @@ impl OwnerEdit<'_> {
         let is_held = !self.running.is_empty() && strategy["type"] != "OnDelete";
 
         let on_delete = is_held.then(|| json!({"type": "OnDelete", "rollingUpdate": null}));
-        let hold = if is_held { ", and pause the rollout that this starts" } else { "" };
+        let hold =
+            if is_held { ". Pause updates, so that no healthy pod restarts yet" } else { "" };
         let action = Action::Patch { restarts: Vec::new(), spec: Some(patch.clone()) };
         let command = self.patch_template(patch, on_delete);
         let mut steps = vec![Step::new(action, format!("{text}{hold}")).with([command])];

@@ -112,7 +112,7 @@ fn lost_node(
 
     let cause = format!("node {host}, which the pod selects, does not exist");
     let change =
-        volumes::replacement(question, pod, replay, &cause, "bring back each missing node")?;
+        volumes::replacement(question, pod, replay, &cause, "bring back each node with its disks")?;
     Some(SuggestedChange { nodes: nodes.len(), ..change })
 }
 

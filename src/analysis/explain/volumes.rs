@@ -51,7 +51,7 @@ pub(super) fn unavailable(
         }
         None if volume.level() == NODE || is_lost(view, pod) => {
             let cause = format!("{there}, which no longer exists");
-            let lost = lost(question, pod, replay, cause, "bring back each missing node");
+            let lost = lost(question, pod, replay, cause, "bring back each node with its disks");
             return Some(SuggestedChange { nodes: fits_without_claims(question, pod), ..lost });
         }
         None => {

@@ -88,14 +88,9 @@ impl ManifestArgs {
 
     /// Says that the nodes are made up, unless the user has asked for that.
     pub fn warn_of_example_zones(&self) {
-        match (self.example_flag().is_some(), has_kubeconfig()) {
-            (true, _) => {}
-            (false, false) => {
-                warn(format_args!("there is no kubeconfig, so the pods go to three example zones"));
-            }
-            (false, true) => warn(format_args!(
-                "the pods go to three example zones. With --manifests FILE, they go to your nodes"
-            )),
+        if self.example_flag().is_none() {
+            let lack = if has_kubeconfig() { "Node in the files" } else { "kubeconfig" };
+            warn(format_args!("there is no {lack}, so Quorate makes up three example zones"));
         }
     }
 }

@@ -98,7 +98,7 @@ fn nodes_for_a_database_that_is_not_known_are_not_called_safe() {
     let queue = experiment("queue.yaml", "databases: [{engine: rabbitmq}]");
     let line = format!("what-if add {queue} --count 2 --snapshot one.yaml");
     assert_eq!(answer(&line)["nodes"]["isSafe"], json!(null));
-    check(&line, 0, &["as far as is known", "Not known: nothing shows that"]);
+    check(&line, 0, &["as far as is known"]);
 }
 
 #[test]

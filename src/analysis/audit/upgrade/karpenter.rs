@@ -33,7 +33,7 @@ pub(super) fn add_obstacles(
             Some(budget) => (
                 budget.key().to_string(),
                 budget.refusal(Some(&pod.key.name)),
-                "run kubectl drain yourself, so that the database's operator can react",
+                "run kubectl drain yourself, so that an operator can switch the primary away",
             ),
             None if pod.template.mobility.blocks_karpenter => (
                 database.clone().or_else(|| owner_of(pod)).unwrap_or_else(|| pod.key.to_string()),
