@@ -45,7 +45,7 @@ BY_MODULE = {
 BY_PATH = {
     "docs/reference/upgrading.md docs/runbooks/*": "chart",
     "docs/start.md docs/development/plugins.md": "live",
-    "*.md docs/* LICENSE .github/* .gitignore Dockerfile .dockerignore": "",
+    "*.md docs/* LICENSE .git* Dockerfile .dockerignore": "",
     "src/scheduler/* src/process/* src/waiting/* src/cache/* src/queue/* src/watch/* src/lease/*": (
         "unit long storage holds moves live timed busy chaos extenders e2e"
     ),
@@ -66,7 +66,7 @@ BY_PATH = {
     "src/cli/*": "lints long chart moves live extenders",
     "deploy/* config/*": "chart storage holds moves live timed busy chaos e2e drills",
     "tests/compatibility/*": "long chart",
-    "tests/promtool/* .ci/release .ci/krew": "chart",
+    "tests/promtool/* .ci/release .ci/krew .ci/prepare.py": "chart",
     "tests/csi/*": "lints storage extenders",
     "tests/control-plane/e2e/*": "lints e2e",
     "tests/upstream/e2e.py": "e2e",

@@ -21,7 +21,7 @@ configMapGenerator:
   - name: quorate-config
     namespace: quorate-system
     files: [quorate.yaml]
-# Where your nodes can pull the image. docs/install.md shows how to build one.
+# Where your nodes can pull the image. docs/development/building.md shows how to build one.
 images:
   - name: quorate
     newName: quorate

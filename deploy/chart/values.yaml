@@ -3,8 +3,8 @@
 # error. `helm upgrade` only warns about it, so that you can always turn a part off.
 
 image:
-  # Required: where your nodes can pull the image, without the tag. There is no published image yet.
-  # docs/install.md shows how to build one.
+  # Required: where your nodes can pull the image, without the tag.
+  # docs/development/building.md shows how to build one.
   repository: ""
   # By default the version of the chart.
   tag: ""
@@ -264,7 +264,7 @@ monitoring:
   serviceMonitor: false
   # A PrometheusRule with alerts. Each alert has a page in docs/runbooks/.
   alerts: false
-  # The URL at which you publish docs/runbooks/. By default, alerts name the path in the source code.
+  # The URL of your own copy of the runbooks. By default, alerts link to docs/runbooks/.
   runbookBaseUrl: ""
   # A ConfigMap with the dashboard, for the sidecar of Grafana.
   dashboard: false

@@ -1,5 +1,9 @@
 //! The text of `quorate --help`, which fits one screen.
 
+/// Empty until a release is prepared, because the address depends on where that is made.
+const HOMEPAGE: &str = env!("CARGO_PKG_REPOSITORY");
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
 type Group = (&'static str, &'static [(&'static str, &'static str)]);
 
 /// The commands of the other groups are named in one line.
@@ -51,8 +55,10 @@ pub(super) fn overview(command: &clap::Command, program: &str) -> String {
         .map(clap::Command::get_name)
         .filter(|name| grouped().all(|(known, _)| known != name))
         .collect();
-    text + &format!(
-        "\nOther commands: {}\nFor its options, run `{program} COMMAND --help`.\n",
-        others.join(", ")
-    )
+    text += &format!("\nOther commands: {}\n", others.join(", "));
+    text += &format!("For the options of a command, run `{program} COMMAND --help`.\n");
+    if !HOMEPAGE.is_empty() {
+        text += &format!("Manual: {HOMEPAGE}/blob/v{VERSION}/README.md\n");
+    }
+    text
 }

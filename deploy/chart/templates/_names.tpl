@@ -6,7 +6,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{/* The image with its tag and its digest. */}}
 {{- define "quorate.image" -}}
-{{- $help := .Files.Get "files/no-image.txt" }}
+{{- $help := .Files.Get "files/no-image.txt" | replace "VERSION" .Chart.AppVersion }}
 {{- required (printf "\n\n%s" $help) .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end }}

@@ -37,7 +37,6 @@ fn the_chart_has_the_version_of_the_program() {
     let chart: Value = serde_saphyr::from_str(&read("Chart.yaml")).unwrap();
     let version = env!("CARGO_PKG_VERSION");
     assert_eq!((&chart["version"], &chart["appVersion"]), (&json!(version), &json!(version)));
-    assert!(read("files/no-image.txt").contains(&format!("/quorate:{version} .\n")));
 }
 
 #[test]
@@ -77,7 +76,7 @@ fn wrong_values_are_rejected_with_a_helpful_message() {
         assert!(!output.status.success(), "{values:?}");
         assert!(error.contains(expected), "{values:?}: {error}");
     };
-    check(&[], "docker build --tag REGISTRY/quorate:0.1.0 .");
+    check(&[], concat!("docker build --tag REGISTRY/quorate:", env!("CARGO_PKG_VERSION"), " ."));
     check(&[IMAGE, "replica=3"], "'replica' not allowed");
     check(&[IMAGE, "replicas=0"], "at '/replicas': minimum");
     check(&[IMAGE, "logLevel=\"loud\""], "at '/logLevel': value must be one of 'error', 'warn'");
