@@ -27,6 +27,30 @@ KUBE_SCHEDULER = "default-scheduler"
 
 
 @drill
+def alerts() -> None:
+    """The short form: two outages send one notification each, also if the leader changes."""
+    nodes.start(*THREE)
+    monitoring.install(FORECASTS)
+    locks, orders = protected(Etcd("locks"), Patroni("orders", size=2))
+
+    # Pods that are created within 30 s of their StatefulSet look like a failed installation.
+    time.sleep(30)
+    stop(locks)
+    old_primary = remove_primary(orders)
+    problems = ("QuorateDatabaseDown shop/locks", "QuorateDatabaseWithoutPrimary shop/orders")
+    for problem in problems:
+        await_notification(f"firing {problem}", 7 * MINUTE)
+    change_leader()
+    restore(locks)
+    restore_primary(orders, old_primary)
+
+    for problem in problems:
+        await_notification(f"resolved {problem}", 5 * MINUTE)
+    counts = {len(sent) for sent in notifications.values()}
+    expect(counts == {2 * len(problems)}, "nothing else was sent")
+
+
+@drill
 def cloudnative_pg_alerts() -> None:
     """Each problem sends one notification with the name of its database, and resolves alone."""
     nodes.start(*THREE)
