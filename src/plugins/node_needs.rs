@@ -5,7 +5,7 @@
 
 use super::eligibility::{RequiredNodeAffinity, has_untolerated_taint};
 use crate::api::PodSpec;
-use crate::model::{NodeSelectorRequirement, NodeSelectorTerm, Taint, all_of};
+use crate::model::{NodeSelectorRequirement, NodeSelectorTerm, Str, Taint, all_of};
 use crate::snapshot::{NodeSet, PodInfo, View};
 
 /// The most labels, values or terms that a description lists. Few pods have more.
@@ -37,9 +37,7 @@ pub(crate) fn that_has_unlike(pod: &PodInfo, view: &View<'_>, nodes: &NodeSet) -
 pub(crate) fn selected_labels(spec: &PodSpec) -> Vec<String> {
     let selector = spec.node_selector.iter();
     let mut all: Vec<String> = selector.map(|(key, value)| format!("{key}={value}")).collect();
-    let affinity = spec.affinity.as_ref();
-    let required = affinity.and_then(|it| it.node_affinity.as_ref()?.required.as_ref());
-    match required.map_or(&[][..], |required| &required.node_selector_terms) {
+    match required_terms(spec) {
         [] => {}
         [only] => all.extend(conditions(only)),
         several => {
@@ -49,6 +47,22 @@ pub(crate) fn selected_labels(spec: &PodSpec) -> Vec<String> {
         }
     }
     all
+}
+
+/// Whether the pod asks for other values of this label, so that no node with this one can take it.
+pub(crate) fn excludes(pod: &PodInfo, key: &str, value: &Str) -> bool {
+    let lacks = |it: &NodeSelectorRequirement| {
+        *it.key == *key && it.operator == if it.values.contains(value) { "NotIn" } else { "In" }
+    };
+    let terms = required_terms(&pod.spec);
+    pod.spec.node_selector.get(key).is_some_and(|wanted| wanted != value)
+        || !terms.is_empty() && terms.iter().all(|term| term.match_expressions.iter().any(lacks))
+}
+
+fn required_terms(spec: &PodSpec) -> &[NodeSelectorTerm] {
+    let affinity = spec.affinity.as_ref();
+    let required = affinity.and_then(|it| it.node_affinity.as_ref()?.required.as_ref());
+    required.map_or(&[], |required| &required.node_selector_terms)
 }
 
 fn clause(needs: Vec<String>) -> String {

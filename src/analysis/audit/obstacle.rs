@@ -11,7 +11,7 @@ use crate::framework::{Code, Framework, UNSUPPORTED_FIELDS};
 use crate::model::{Str, counted};
 use crate::moves::{Members, crowded_members};
 use crate::placement::{GroupStanding, ZONE};
-use crate::plugins::node_needs::that_has;
+use crate::plugins::node_needs::{excludes, that_has};
 use crate::safety::{Blocker, can_take_data, targets_of};
 use crate::snapshot::{NodeSet, Overlay, PodInfo, View};
 use crate::steps::{Label, Step};
@@ -144,10 +144,14 @@ fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSe
     let zones =
         column.domains().filter(|zone| column.nodes(*zone).iter().any(|n| wanted.contains(*n)));
     let zones: BTreeSet<&Str> = zones.filter_map(|zone| column.value(zone)).collect();
+    let is_excluded = !zones.is_empty() && zones.iter().all(|zone| excludes(pod, ZONE, zone));
     let place =
         if zones.is_empty() { String::new() } else { format!(" in zone {}", words::any_of(zones)) };
     if wanted.is_empty() {
         return Step::manual(format!("add a node in another failure domain{}", that_has(pod)));
+    }
+    if is_excluded {
+        return Step::manual(format!("let the pods' node selector or affinity allow nodes{place}"));
     }
     if wanted.iter().all(|node| nodes.info(node).is_not_ready()) {
         return Step::manual(format!("wait until the nodes{place} are ready again"));
@@ -176,13 +180,7 @@ fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSe
     let note =
         if is_lower { ". For a new member, Quorate preempts those of lower priority" } else { "" };
     let away = (!names.is_empty()).then(|| words::names(&names));
-    Step::manual(text)
-        .adding(
-            Label::Or,
-            occupied.is_empty().then_some("change what keeps it off the nodes there"),
-        )
-        .adding(
-            Label::Or,
-            away.map(|names| format!("make room: move {names} to other nodes{note}")),
-        )
+    let away = away.map(|names| format!("make room: move {names} to other nodes{note}"));
+    let other = occupied.is_empty().then_some("change what keeps the pod off the existing nodes");
+    Step::manual(text).adding(Label::Or, other).adding(Label::Or, away)
 }

@@ -72,7 +72,8 @@ fn a_member_without_a_better_place_keeps_its_volume() {
     let full = ["add a node in zone c", "Insufficient cpu", "f/web-8f59f587-7q4wg"];
     advise(&Dump::of("day-two/fix-zone-full"), "fix f/full").shows(&full, CHANGES);
     advise(&Dump::of("day-two/fix-node-selector"), "fix f/pinned")
-        .shows(&["affinity/selector"], CHANGES);
+        .shows(&["affinity/selector"], CHANGES)
+        .omits("zone=a");
     let low = ["web/batch-5c8fdb9c6d-6vbtp", "lower priority"];
     advise(&Dump::of("day-two/zone-full-of-low-priority"), "plan").shows(&low, CHANGES);
     advise(&Dump::of("reports/karpenter-one-node"), "plan")
