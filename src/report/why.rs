@@ -88,7 +88,7 @@ pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Scre
     let headline = if pods.len() == 1 { String::new() } else { headline(pods, screen) };
     let mut text = warnings(pods, screen) + &headline;
     let mut by_command: FxHashMap<&str, &Explanation> = FxHashMap::default();
-    let mut by_node: FxHashMap<(&str, &str), &Explanation> = FxHashMap::default();
+    let mut by_node: FxHashMap<&str, &Explanation> = FxHashMap::default();
     for same in groups {
         if let Some(line) = followers(&same, pods) {
             text += &format!("\n{}", screen.wrap("", &line));
@@ -100,7 +100,7 @@ pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Scre
         let earlier = command.and_then(|command| by_command.get(command).copied());
         // The long advice for a node that is down is not repeated for the databases that serve.
         let node = first.node.as_ref().filter(|_| first.is_stuck());
-        let on_same_node = node.and_then(|node| by_node.insert((&first.namespace, node), first));
+        let on_same_node = node.and_then(|node| by_node.insert(node, first));
         let card = card(&same, earlier.or(on_same_node), invocation);
         command.map(|command| by_command.entry(command).or_insert(first));
         let needs_other = |report: &&&Explanation| {
@@ -277,7 +277,7 @@ impl Detail<'_> {
             let reason = reason.filter(|_| report.down.is_none());
             let reason = reason.map_or_else(String::new, |it| format!(" {}", sentence(&it.cause)));
             let Explanation { feasible, nodes, .. } = report;
-            let fits = format!("If it were created again, {feasible} of {nodes} nodes would fit");
+            let fits = format!("A new pod like it would fit on {feasible} of {nodes} nodes");
             let fits = format!("Pod {} is on node {node}. {fits}.{reason}", name(report));
             let taken = report.taken.as_ref().filter(|_| report.feasible > 0);
             let taken = taken.map(|taken| format!(" {}", sentence(&have(taken))));
