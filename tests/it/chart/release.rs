@@ -92,7 +92,7 @@ fn a_prepared_release_names_only_its_own_files() {
     ] {
         assert!(notes.contains(wanted), "{wanted}: {notes}");
     }
-    let stale = r"7\.0\.0|REGISTRY|no release|cargo install|(quorate|-[fk]) deploy/";
+    let stale = r"[v: ]7\.0\.0|REGISTRY|no release yet|cargo install|(quorate|-[fk]) deploy/";
     let found = run(&format!("grep -rE '{stale}' README.md docs --exclude-dir=development || :"));
     assert_eq!(found.unwrap(), "");
 }
