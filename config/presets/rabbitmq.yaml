@@ -30,8 +30,8 @@ parts:
         rabbitmq/rabbitmq-website, kubernetes/operator/troubleshooting-operator.md, "Recreate a Node";
         https://github.com/rabbitmq/cluster-operator/issues/1957
       caution: >-
-        The messages in this member's classic queues are lost. Afterwards, run rabbitmq-streams
-        add_replica for each stream
+        The move loses the messages in the pod's classic queues. After the move, run
+        rabbitmq-streams add_replica for each stream
       cautionForFirst: >-
         As member 0, it returns as a cluster of its own, and loses what clients send to it until it joins
       commands:

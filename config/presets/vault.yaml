@@ -12,7 +12,7 @@ parts:
   rule: majority
   copies:
     basis: assumed
-    text: the servers use integrated storage
+    text: it uses integrated (Raft) storage
     source: https://developer.hashicorp.com/vault/docs/platform/k8s/helm/examples/ha-with-raft
   why: >-
     With integrated storage, the servers are one Raft group. With other storage, one server

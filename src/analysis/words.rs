@@ -111,10 +111,10 @@ pub(super) fn all(group: &GroupStanding<'_>) -> String {
 /// Describes how much of the group one domain has: `2 of its 3 members`, or `both of its hosts`.
 pub(super) fn share(group: &GroupStanding<'_>, there: u32) -> String {
     match group.units.size {
-        size if there != size => format!("{there} of its {}", all(group)),
-        1 => format!("its only {}", unit(group)),
-        2 => format!("both of its {}s", unit(group)),
-        size => format!("all {size} of its {}s", unit(group)),
+        size if there != size => format!("{there} of the {}", all(group)),
+        1 => format!("the only {}", unit(group)),
+        2 => format!("both {}s", unit(group)),
+        size => format!("all {size} {}s", unit(group)),
     }
 }
 

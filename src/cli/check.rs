@@ -191,7 +191,7 @@ fn start_scheduler() -> Step {
     let other = "if pods must start now, follow docs/runbooks/QuorateNotScheduling.md";
     let show = Command::kubectl("get pods --all-namespaces");
     let show = show.flag("--selector", "app.kubernetes.io/name=quorate");
-    Step::inspect("repair Quorate's pods. If there are none, follow docs/install.md", show)
+    Step::inspect("repair the scheduler's pods. If there are none, install its Helm chart", show)
         .adding(Label::Risk, ["do not edit schedulerName now: that restarts healthy members"])
         .adding(Label::Or, [other])
 }

@@ -531,7 +531,7 @@ fn check_dump(cluster: &mut Cluster, source: &str) -> anyhow::Result<()> {
 
     cluster.has_volumes &= warnings::missing_storage(objects).is_none();
     if cluster.objects.nodes.is_empty() {
-        warn(format_args!("{source} has no nodes, so only hosts are checked. {advice}"));
+        warn(format_args!("{source} has no Nodes, so zones are not checked. {advice}"));
         cluster.objects.gaps.lacks_nodes = true;
         cluster.infer_hosts()?;
     }

@@ -154,7 +154,7 @@ fn caveat_of(scope: &ScopeArgs, cluster: &Cluster) -> &'static str {
         && !cluster.has_example_nodes()
         && objects.pod_disruption_budgets.is_empty()
     {
-        true => "The dump has no PodDisruptionBudgets. If the cluster has any, they may block.\n",
+        true => "If the dump has left out PodDisruptionBudgets, these may block a drain.\n",
         false => "",
     }
 }

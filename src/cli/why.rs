@@ -203,8 +203,8 @@ fn origin_of_node(pod: &api::Pod) -> String {
              are in the annotation {ANNOTATION}, and --verbose shows them."
         ),
         None => format!(
-            "This shows where the pod could go now. Why it got {node} is not known, because it has \
-             no annotation {ANNOTATION}."
+            "This shows where the pod could go now. The reason for its place on {node} is not \
+             known: the pod has no annotation {ANNOTATION}."
         ),
     }
 }

@@ -204,18 +204,19 @@ impl Procedure<'_> {
         let name = &pod.key.name;
         let doubt = self.group.gaps.iter().find(|gap| matches!(gap, Gap::Copies(_)));
         let is_kept = self.granted().is_some_and(|grant| grant.volumes().next().is_some());
-        let kept = if is_kept { " (the old volume is kept, unused)" } else { "" };
+        let kept = if is_kept { &format!(". The old volume of {name} is kept") } else { "" };
 
         let loss = match doubt {
-            _ if !self.planned.new_volumes => (!pod.has_claims()).then(|| {
-                format!("pod {name} has no volume claim, so it loses any data in the move")
-            }),
+            _ if !self.planned.new_volumes => (!pod.has_claims())
+                .then(|| format!("pod {name} has no volume claim, so the move erases its data")),
             _ if self.replacement().is_some_and(|procedure| procedure.moves_data) => None,
             Some(gap) => Some(format!(
                 "pod {name} starts empty{kept}. The others may have no copy, because {gap}. Check \
                  that first, or the database loses data"
             )),
-            None => Some(format!("pod {name} starts empty and copies from the others{kept}")),
+            None => {
+                Some(format!("pod {name} starts empty, and copies from the other members{kept}"))
+            }
         };
 
         let restrictions = self.planned.restrictions.iter().filter(|it| match it {
@@ -488,7 +489,7 @@ fn limited(mut step: Step) -> Step {
 pub(crate) fn closing_steps(nodes: &[Str]) -> [Step; 2] {
     let [close, open] = Step::taint(nodes);
     let names = all_of(nodes.iter().map(|node| format!("node {node}")), NODES_NAMED_MAX);
-    let risk = format!("during the move, a taint keeps new pods off {names}");
+    let risk = format!("the move taints {names} for a while, to keep new pods off");
     [close.adding(Label::Risk, [risk]), open]
 }
 

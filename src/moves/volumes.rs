@@ -71,8 +71,8 @@ pub(super) fn retain(grant: &Grant) -> Option<Step> {
     }
 
     let text = format!(
-        "keep the old data: set the reclaim policy of {} to Retain. Delete the old data \
-         only when the database is healthy again",
+        "set the reclaim policy of {} to Retain. Keep that volume until the database is \
+                 healthy again",
         all_of(names, VOLUMES_NAMED_MAX)
     );
     Some(Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text).with(grant.retain()))

@@ -13,7 +13,7 @@ use crate::model::Str;
 use crate::snapshot::{Member, NodeIndex, PodInfo, View};
 
 /// What reports assume if the input shows no pod of the operator.
-pub(crate) const OPERATOR_RUNS: &str = "its operator runs, and promotes a replica";
+pub(crate) const OPERATOR_RUNS: &str = "its operator runs, and can promote a replica";
 /// How long it takes until the pods of a failed node are replaced. Kubernetes marks the node as not
 /// ready after 50 s, and by default a pod tolerates that for 5 minutes.
 pub(crate) const REPLACED_AFTER: &str = "about 6 minutes";

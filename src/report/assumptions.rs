@@ -21,10 +21,10 @@ pub(crate) fn assumptions_text(
     let names = Names::from_iter(groups.iter().map(|group| group.name()));
     for group in groups {
         let name = group.name();
-        let needs = format!("{} needs {}.", names.short(&name), group.basis.needs);
+        let needs = format!("To work, {} needs {}.", names.short(&name), group.basis.needs);
         text += &screen.paint(Tone::Headline, screen.wrap("", &needs).trim_end());
         text += "\n";
-        let outage = format!("With fewer, the database {}.", group.health.outage.would());
+        let outage = format!("Otherwise, the database {}.", group.health.outage.would());
         text += &screen.wrap("  ", &outage);
         for other in &group.health.depends_on {
             text += &screen.wrap("  ", &format!("It also needs {other}."));

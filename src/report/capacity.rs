@@ -163,9 +163,9 @@ pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> 
         false => ("the lost pods would need room on other nodes", ""),
     };
     let fix = if is_unsafe { action(plan) } else { nodes_verdict(plan, pods) };
-    let rest = if is_unsafe { "even so, the next failure could stop a database" } else { "" };
+    let rest = if is_unsafe { "one more failure could still stop a database" } else { "" };
     let card = Card::new("If the loss were permanent", Tone::Warning, title);
-    let card = card.say(Label::Fix, &format!("only in that case: {fix}"));
+    let card = card.say(Label::Fix, &format!("only after a permanent loss: {fix}"));
     let card = card.say(Label::Risk, rest).say(Label::Risk, risk);
     format!("\n{}{}", card.text(screen), nodes_table(plan, screen))
 }

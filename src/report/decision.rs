@@ -116,7 +116,7 @@ pub(super) fn zones(report: &Explanation, screen: &Screen) -> String {
             text += &screen.wrap("    ", &format!("{} rejected: {}", own.nodes, own.reason));
         }
     }
-    let title = "Where the pod fits (a node can be rejected for several reasons):";
+    let title = "Nodes by zone (one node can be rejected for several reasons):";
     if text.is_empty() { text } else { format!("\n{title}\n{text}") }
 }
 

@@ -83,10 +83,9 @@ fn pending(report: &DrainReport) -> impl Iterator<Item = Card> {
         let card = Card::new("Pending", Tone::Warning, title);
         match reason {
             Some(reason) => card.say(Label::Cause, reason),
-            None => card.say(Label::Cause, "no other node fits").say(
-                Label::Fix,
-                "first add a node of the same type and zone, or uncordon afterwards",
-            ),
+            None => card
+                .say(Label::Cause, "no other node fits")
+                .say(Label::Fix, "first add a node like the drained one, in the same zone"),
         }
     })
 }
@@ -124,8 +123,8 @@ fn by_reason<'a, R: Ord>(
 
 pub(super) fn unknown_budgets_text(databases: &BTreeSet<String>, screen: &Screen) -> String {
     let text = format!(
-        "Not checked: the PodDisruptionBudgets that an operator creates for {}. Once the \
-         files are deployed, run the forecast on that cluster for a full answer.",
+        "Not checked: the PodDisruptionBudgets that an operator creates for {}. For a full \
+         answer, deploy the files, and then run this command against your cluster.",
         all_of(databases, NAMES_SHOWN_MAX)
     );
     if databases.is_empty() { String::new() } else { format!("\n{}", screen.wrap("", &text)) }

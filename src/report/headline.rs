@@ -50,7 +50,7 @@ pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
     let lack = if parts.any(is_fixed) { "a single point of failure" } else { "no redundancy" };
     sentences.extend(risk(map, at_risk, (fragile, lack), some));
     if unknown > 0 {
-        sentences.push(format!("{} may be at risk: not everything is known.", some(unknown)));
+        sentences.push(format!("{} may be at risk: the check is incomplete.", some(unknown)));
     }
     let unread = unread(health.unread_charts).filter(|_| !health.is_of_selection);
     let which = which(down, unread.is_some());
@@ -94,8 +94,9 @@ pub(super) fn names(map: &Map) -> Names {
 
 fn unread(charts: usize) -> Option<String> {
     let were = if charts == 1 { "was" } else { "were" };
-    (charts > 0)
-        .then(|| format!("{} {were} not read, and may add databases.", counted(charts, "chart")))
+    (charts > 0).then(|| {
+        format!("{} {were} not read, and may have more databases.", counted(charts, "chart"))
+    })
 }
 
 /// The sentence about the working databases that a single failure would stop, if there are any.

@@ -76,7 +76,7 @@ pub(crate) fn loss_text(
         Card::new("Outage", Tone::Danger, format!("{name} {}", outage.would()))
             .say(Label::Cause, &cause)
             .say(Label::Impact, outage.end())
-            .say(Label::Fix, "act now, before such a failure. The command below says how")
+            .say(Label::Fix, "to see how to prevent this outage, run the command below")
             .command(Label::More, invocation.line(&fix))
             .about(name, [])
     });

@@ -225,8 +225,8 @@ impl Overview<'_> {
         let mut text = format!("Checked {}.", checked.join(" and "));
         if risk.groups > 0 && !self.report.health.has_example_nodes {
             text += &format!(
-                " {:.1} % of all possible two-host failures would stop one of your replicated \
-                 databases.",
+                " If two hosts failed at once, a database would stop in {:.1} % of the cases. \
+                 Databases without redundancy are not counted.",
                 risk.p_any_lost_two_hosts * 100.0
             );
         }

@@ -169,20 +169,20 @@ impl PlanText<'_> {
             {
                 "There is nothing to move.".to_owned()
             }
-            (0, _) => "No move would change this.".to_owned(),
-            (_, _) if moves == 0 => "No safe move would change this.".to_owned(),
+            (0, _) => "No move would change this. The audit says what would.".to_owned(),
+            (_, _) if moves == 0 => "No safe move of a pod would change this.".to_owned(),
             (_, left) => {
-                let moves = if moves == 1 { "this move" } else { &format!("these {moves} moves") };
+                let moves = if moves == 1 { "the move" } else { &format!("the {moves} moves") };
                 let mut fragile = self.today.databases.iter().filter(|one| !one.is_tolerant);
                 // Until a member is rebuilt, the answers of its database show fewer replicas.
                 let is_fragile = fragile.any(|one| !rebuilt.contains(&database(&one.name)));
                 match left {
                     0 if is_fragile => {
-                        format!("After {moves}, only databases without redundancy would stop.")
+                        format!("After {moves} below, only the lack of redundancy remains.")
                     }
-                    0 => format!("After {moves}, that risk is gone."),
-                    1 => format!("After {moves}, one failure can still stop a database."),
-                    left => format!("After {moves}, {left} failures can still stop a database."),
+                    0 => format!("After {moves} below, that risk would be gone."),
+                    1 => format!("After {moves} below, one failure can still stop a database."),
+                    left => format!("After {moves} below, {left} failures can stop a database."),
                 }
             }
         };

@@ -48,7 +48,7 @@ pub(crate) fn upgrade_text(
     let cards = doubts(&unknown, names, invocation).chain(unknown_returns(&first.unknown_returns));
     text += &card::text(&Vec::from_iter(cards), screen);
     let lists = [
-        (&first.interrupted, "would be down during a restart"),
+        (&first.interrupted, "would have downtime during the upgrade"),
         (&first.wiped, "would restart with empty members, because the data is in an emptyDir"),
         (&first.deleted_pods, "would be deleted for good, for lack of a controller"),
         (&first.pending_pods, "may stay Pending after a drain"),
@@ -70,9 +70,9 @@ pub(crate) fn upgrade_text(
         text += &paragraph(if is_same && second.outcome == first.outcome { &same } else { &other });
         text += &obstacles_text(second, &first.obstacles, most, invocation, screen);
     }
-    let gates = "Without --replace, --fail-on stop,blocked judges only a reboot of the nodes.";
+    let gates = "To get exit code 1 if the replacement hangs, use --replace --fail-on blocked.";
     let notes = (first.replace != report.replace).then_some(gates).into_iter().chain(hint);
-    let last = "This assumes that restarted pods recover, and that no blocked drain is forced.";
+    let last = "The forecast assumes that pods recover, and that nobody forces a drain.";
     text + "\n" + &notes.chain([last]).map(|note| screen.wrap("", note)).collect::<String>()
 }
 
@@ -146,7 +146,7 @@ fn effects(report: &UpgradeReport, other: &str) -> String {
         Some(Kind::LosesData) => Some("Data would be lost."),
         Some(_) => Some("At least one database could stop."),
         None if report.interrupted.is_empty() => None,
-        None => Some("At least one database would be down during its restart."),
+        None => Some("At least one database would be down for a while."),
     };
     let mut sentences = Vec::from_iter(harm.map(str::to_owned));
     sentences.extend(unknown_stops(&unknown(report), &report.now.names));
@@ -188,7 +188,10 @@ fn describe(obstacle: &Obstacle, report: &UpgradeReport, most: usize, call: &Inv
     let card = Card::new(level, tone, title)
         .say(Label::Cause, because)
         .say(Label::Cause, &before.unwrap_or_default())
-        .say(Label::Impact, if hangs { "the pod stays down, and later drains hang" } else { "" })
+        .say(
+            Label::Impact,
+            if hangs { "the pod stays down, which blocks the next drain" } else { "" },
+        )
         .places(&obstacle.places, "", most);
     if let Some(reason) = acceptance(obstacle) {
         return card.say(Label::Impact, &format!("this is accepted: {reason}"));

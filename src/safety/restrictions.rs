@@ -27,9 +27,9 @@ pub(crate) enum Restriction {
     Guess,
     #[error("the member may have the only copy of some data")]
     Copies,
-    #[error("not all members have a readiness probe, so their health is not known")]
+    #[error("some members have no readiness probe, so their health is not known")]
     NoProbe,
-    #[error("a member that reports Ready may not have caught up yet")]
+    #[error("a member that reports Ready may still lack recent data")]
     ReadyEarly,
     #[error("the member may return with a changed pod template")]
     OtherTemplate,

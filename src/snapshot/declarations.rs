@@ -104,8 +104,8 @@ impl Settings {
                 let text = format!("a pool needs {needed} of {size} copies, kept apart by {apart}");
                 self.facts.push(Fact::read(text, "the pools"));
                 self.copies = Some(Fact::assumed(
-                    "each pool has a resource of Rook, and a CRUSH rule with its failureDomain, as \
-                     `ceph osd crush rule dump` shows",
+                    "Rook manages each pool, and its CRUSH rule has the pool's failureDomain. To \
+                     check that, run `ceph osd crush rule dump`",
                 ));
             }
             Err(cause) => self.doubt = Some(cause.into()),
@@ -132,7 +132,7 @@ impl Settings {
         let factor = stated.unwrap_or(factor);
         let needed = read(&fields.needed, "the number of copies that a write needs is")
             .unwrap_or(needed.min(factor - 1).max(1));
-        self.copies = stated.map(|_| Fact::assumed("no data has fewer copies than the default"));
+        self.copies = stated.map(|_| Fact::assumed("all data uses the default replication"));
         self.rule = is_open.then_some(Rule::Copies { factor, needed: needed.min(factor) });
     }
 }

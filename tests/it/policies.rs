@@ -206,7 +206,7 @@ fn check_degraded(cluster: &Cluster) {
         let pod = event.regarding.unwrap().name.unwrap();
         assert!(pod.starts_with("queue-"), "{pod}");
         let note = event.note.unwrap();
-        for part in ["2 of its 4 members", "helps with 3 zones", "1 more zone", "5 members"] {
+        for part in ["2 of the 4 members", "helps with 3 zones", "1 more zone", "5 members"] {
             assert!(note.contains(part), "{note}");
         }
     }

@@ -34,7 +34,7 @@ pub(super) fn finding(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> Opt
 
     (has_data && !names.is_empty()).then(|| {
         let name = words::name(remedies.snapshot, &group.key);
-        let title = format!("a member of {name} loses its data when it is evicted");
+        let title = format!("members of {name} would lose their data if evicted");
         let cause = format!("the data of {} is in an emptyDir", words::names(names));
         let remedy = format!("use PersistentVolumeClaims for {name}, unless it is only a cache");
         let finding = Finding::about(group, Severity::Medium, FindingKind::BudgetTooLoose);

@@ -146,7 +146,7 @@ fn too_loose(name: &str, group: &GroupStanding<'_>, budgets: &[Str], at_once: u3
     let title = format!("draining several nodes at once could stop {name}");
     let cause = format!("{}, but {covered} {at_once} evictions at once", words::rule(group));
     let finding = Finding::about(group, Severity::Medium, FindingKind::BudgetTooLoose);
-    let remedy = "drain one node at a time, and wait until all members are ready".into();
+    let remedy = "drain one node at a time, and only while all members are ready".into();
     Finding { remedy, ..finding.saying(&title, &cause, "") }
 }
 

@@ -40,6 +40,8 @@ pub(super) struct Findings<'a> {
     separations: usize,
     /// If set, moves are searched only for the groups whose names start with this prefix.
     pub(super) focus: Option<String>,
+    /// The databases that are down.
+    stopped: BTreeSet<String>,
     view: &'a View<'a>,
     domains: &'a FailureDomains,
     found: Vec<Finding>,
@@ -62,6 +64,7 @@ impl<'a> Findings<'a> {
             replay,
             separations: 0,
             focus: None,
+            stopped: BTreeSet::new(),
             view,
             domains,
             found: Vec::new(),
@@ -89,11 +92,8 @@ impl<'a> Findings<'a> {
     }
 
     pub(super) fn add_all(&mut self, groups: &[GroupStanding<'_>]) {
-        let stopped: BTreeSet<_> = groups
-            .iter()
-            .filter(|group| group.is_down())
-            .map(|group| group.key.database())
-            .collect();
+        let stopped = groups.iter().filter(|group| group.is_down());
+        self.stopped = stopped.map(|group| group.key.database()).collect();
 
         for group in groups {
             let placement = (group.availability.lost > 0)
@@ -103,7 +103,7 @@ impl<'a> Findings<'a> {
                 .flatten();
             let placement = placement.as_ref().unwrap_or(group);
 
-            let is_stopped = stopped.contains(&group.key.database());
+            let is_stopped = self.stopped.contains(&group.key.database());
             self.found.extend(outages::finding(&self.replay, group, placement, is_stopped));
             self.found
                 .extend(group.gaps.iter().map(|gap| incomplete::of_group(self.view, group, gap)));
@@ -141,7 +141,9 @@ impl<'a> Findings<'a> {
         let takes_quorum = stops.iter().any(|stop| stop.is_certain);
         let name = words::name(self.view.snapshot(), &group.key);
         let would = if takes_quorum { "would" } else { "might" };
-        let title = format!("{name} {would} stop if {} failed", words::any_of(&places));
+        let is_down = self.stopped.contains(&group.key.database());
+        let when = if is_down { "after its recovery, " } else { "" };
+        let title = format!("{when}{name} {would} stop if {} failed", words::any_of(&places));
         let domains = stops.iter().map(|stop| stop.domain.clone()).collect();
         let mut finding =
             Finding { takes_quorum, domains, ..finding }.saying(&title, cause, impact);
@@ -221,9 +223,9 @@ impl<'a> Findings<'a> {
         let title =
             format!("{most} databases would fail over at once if host {} failed", worst.node);
         let all = primaries.total;
-        let cause = format!("it runs {most} of the {all} primaries in the cluster");
+        let cause = format!("of {all} primaries in the cluster, {most} run on that host");
         self.add(Finding {
-            remedy: format!("do a switchover in {} of these databases", most - ideal).into(),
+            remedy: format!("switch {} of these primaries to other hosts", most - ideal).into(),
             domains: vec![worst.node.clone()],
             ..Finding::about_cluster(Severity::Medium, FindingKind::PrimariesPileUp)
                 .saying(&title, &cause, "")
@@ -238,7 +240,7 @@ impl<'a> Findings<'a> {
                 let name = level.column.domains().next().map(|domain| level.name(domain));
                 let name = name.unwrap_or_default();
                 let title = format!("the cluster has only one {word}");
-                let impact = format!("everything in {word} {name} would stop if it failed");
+                let impact = format!("if {word} {name} failed, everything in it would stop");
                 self.found.push(Finding {
                     remedy: one_domain_remedy(&level.key).into(),
                     domains: vec![name],
@@ -263,7 +265,7 @@ impl<'a> Findings<'a> {
         let has_real_nodes =
             !self.view.nodes().present().is_empty() && !self.view.snapshot().has_example_nodes();
         if !absent.is_empty() && has_real_nodes {
-            let title = format!("the failure of a {kinds} is not checked");
+            let title = format!("Quorate did not check what happens if a {kinds} fails");
             self.found.push(unknown_level(&title, &format!("no node has the label {absent}")));
         }
         self.found.extend(incomplete::of_cluster(self.view));
@@ -462,7 +464,7 @@ fn one_domain_remedy(level: &str) -> String {
 }
 
 fn unknown_level(title: &str, cause: &str) -> Finding {
-    let remedy = "label the nodes, or list your own labels in --infrastructure FILE".into();
+    let remedy = "label the nodes. If you use other labels, see --infrastructure".into();
     let finding = Finding::about_cluster(Severity::Info, FindingKind::UnknownLevel);
     Finding { remedy, ..finding.saying(title, cause, "") }
 }

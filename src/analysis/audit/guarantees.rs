@@ -156,7 +156,7 @@ pub(super) fn finding(
     }
     let word = words::level(level);
     let title = format!("the manifests do not guarantee that {name} is spread over {word}s");
-    let impact = format!("members may share a {word}, whose failure would then stop {name}");
+    let impact = format!("members could share a {word}. If that {word} failed, {name} would stop");
     Some(Finding {
         remedy: remedies.require_spread(group, level, spread),
         is_of_example_zones: is_example && *level == ZONE,

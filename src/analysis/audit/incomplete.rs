@@ -50,7 +50,7 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
     let title = match gap {
         // With one title, the screen shows both causes in one place.
         Gap::NoPrimary | Gap::NoOperator if group.gaps.contains(&Gap::NoPrimary) => {
-            format!("{name} may take no writes now")
+            format!("{name} may be unable to take writes")
         }
         Gap::NoOperator => format!("{name} has no automatic failover now"),
         Gap::NoExampleNode => format!("{name} is not checked"),
@@ -149,7 +149,7 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
         Gap::Nodes(_) => "if this is a dump, create it again with all nodes".to_owned(),
         Gap::Label { key, .. } => format!("give all nodes the label {key}"),
         Gap::CustomResource { resource, .. } => {
-            format!("add {resource} to the dump, or get permission to list them")
+            format!("add {resource} to the dump, or get permission to list that resource")
         }
         Gap::DataLocation => "raise numberOfReplicas of the volumes in Longhorn, or use \
                               dataLocality: strict-local for new ones"
@@ -157,8 +157,10 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
         Gap::Dependency(_) => "if it runs in this cluster, name it in spec.dependsOn of a policy. \
                                Another namespace needs a ClusterPlacementPolicy"
             .to_owned(),
-        Gap::Copies(_) => "look up how many copies the database keeps. Then create a \
-                           PlacementPolicy with `rule: copies` and `replicationFactor: NUMBER`"
+        Gap::Copies(_) => "tell Quorate how many copies the database keeps. The command below \
+                           prints a PlacementPolicy for this. In it, change the line `rule:` to \
+                           `rule: copies`, and add `replicationFactor: NUMBER`. Then apply it, or \
+                           add its file to the audit"
             .to_owned(),
         Gap::Roles(None) => "add --ask to this command, or to the one for the dump".to_owned(),
         Gap::Roles(Some(_)) => "ask again when all members run and answer".to_owned(),

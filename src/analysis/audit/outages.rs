@@ -77,7 +77,7 @@ fn consequence(
         Some(old) if old.size == 0 => {
             return (Severity::Medium, format!("{name} has not started yet"), String::new());
         }
-        Some(old) => (&**old, ". This does not depend on its new members"),
+        Some(old) => (&**old, ", even before the missing members join"),
         None => (group, ""),
     };
     let stops = Stops::of(group, domains);
@@ -85,11 +85,11 @@ fn consequence(
     let would = if stops.own().all(|stop| stop.is_certain) { "would" } else { "might" };
     if group.is_down() {
         let is = if matches!(group.serves(), Serves::Unknown(_)) { "may be" } else { "is" };
-        let impact = format!("to serve, it needs {}", words::needed(group));
+        let impact = format!("to work again, it needs {}", words::needed(group));
         let impact = if group.placed > 0 { impact } else { String::new() };
         (Severity::Critical, format!("{name} {is} down"), impact)
     } else if group.gaps.contains(&Gap::NoPrimary) {
-        (Severity::High, format!("{name} may take no writes now"), String::new())
+        (Severity::High, format!("{name} may be unable to take writes"), String::new())
     } else if group.tolerance == 0 {
         // The group can lose no further member. That is critical only if the audit can name a
         // failure domain that would stop it. If it cannot, as in a cluster with one host, no other
@@ -98,7 +98,7 @@ fn consequence(
         (severity, format!("{name} {would} stop if it lost another member"), String::new())
     } else if lost_by.is_empty() {
         let more = words::units(group, group.tolerance);
-        let impact = format!("even now, it would survive the failure of {more}{doubt}");
+        let impact = format!("it can still survive the failure of {more}{doubt}");
         (Severity::Medium, format!("{name} is short of members"), impact)
     } else {
         let title = format!("{name} {would} stop if {} failed now", words::any_of(&lost_by));
@@ -128,7 +128,7 @@ fn advice(view: &View<'_>, reason: DownReason, members: &[&Member]) -> Step {
     let first = &members[0].pod.key;
     match reason {
         DownReason::NodeNotReady => Step::inspect(
-            format!("wait for {nodes} to return. To act sooner, run the command below"),
+            format!("wait for {nodes} to return. For other options, run the command below"),
             Command::quorate("why").operand(first),
         ),
         DownReason::NodeMissing => {

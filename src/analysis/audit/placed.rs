@@ -143,7 +143,7 @@ mod tests {
         let racks =
             |last| [("a1", Some("r1")), ("b1", Some("r2")), ("c1", Some("r3")), ("a2", Some(last))];
         check(&nodes, &racks("r1"), &[]);
-        check(&nodes, &racks("r2"), &["2 of its 3 racks"]);
+        check(&nodes, &racks("r2"), &["2 of the 3 racks"]);
         check(&nodes, &[("a1", None)], &[]);
     }
 }

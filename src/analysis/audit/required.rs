@@ -125,7 +125,7 @@ impl Remedies<'_> {
         }
         let domains = entries.iter().filter_map(|entry| entry.domains).max();
         let needed = domains.map(|it| words::levels(level, u32::try_from(it).unwrap_or(u32::MAX)));
-        let risk = needed.map(|needed| format!("with fewer than {needed}, members stay Pending"));
+        let risk = needed.map(|it| format!("with fewer than {it}, some members stay Pending"));
         // The API server refuses two constraints with the same key and `whenUnsatisfiable`.
         let has_old = entries.iter().any(|it| self.constraints(it.member, level).next().is_some());
         let old = format!("remove the constraint for {level} that is there");

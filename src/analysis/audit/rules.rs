@@ -287,7 +287,7 @@ impl Remedies<'_> {
         hard: &str,
     ) -> Remedy {
         let word = words::level(level);
-        let risk = format!("this is only a preference, so members can still share a {word}");
+        let risk = format!("the suggested rule is soft, so members can still share a {word}");
         let hard = format!("make the rule hard, with {hard}. A member may then stay Pending");
         let install = if self.has_leader { "" } else { "install Quorate's scheduler, and " };
         let ours = format!("{install}set schedulerName: {OURS}");

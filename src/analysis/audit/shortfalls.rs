@@ -63,8 +63,10 @@ pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> 
         _ => (Severity::Medium, FindingKind::SinglePoint),
     };
     let title = format!("{} has no redundancy", words::name(remedies.snapshot, &group.key));
-    let impact =
-        format!("wherever it runs, it would stop if any one {} failed", words::unit(group));
+    let impact = format!(
+        "it would stop if any one {} failed. Moving pods does not help",
+        words::unit(group)
+    );
     Some(Finding {
         remedy: remedies.tolerate(group),
         ..Finding::about(group, severity, kind).saying(&title, &words::rule(group), &impact)

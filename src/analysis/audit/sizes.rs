@@ -19,7 +19,8 @@ use crate::steps::{Command, Label, Step};
 /// The field for the number of members in a StatefulSet that no operator manages.
 const STATEFUL_SET_REPLICAS: &str = "spec.replicas";
 
-const KARPENTER_HOSTS: &str = "set required pod anti-affinity too, so that Karpenter keeps them";
+const KARPENTER_HOSTS: &str =
+    "set required pod anti-affinity too. Without it, Karpenter packs the pods onto one host again";
 
 impl Remedies<'_> {
     /// Returns the advice to run at most `allowed` pods of a budget on each node, which is as many
@@ -40,7 +41,7 @@ impl Remedies<'_> {
         let text = format!("{add}spread all {pods} pods, with at most {allowed} on each node");
         let place = match budget.custom_owner() {
             Some(owner) => format!("Set that in the {} {}, which owns it", owner.kind, owner.name),
-            None => "If an operator owns it, change the custom resource".to_owned(),
+            None => "If an operator owns the budget, edit its custom resource".to_owned(),
         };
         let looser = format!("let the budget allow {most} pods to be down. {place}");
         Remedy::from(text).adding(Label::Or, is_safe.then_some(looser))
@@ -98,7 +99,7 @@ impl Remedies<'_> {
             HOST => Some(KARPENTER_HOSTS.to_owned()),
             _ if needed > ZONES_WANTED && needed as usize > known => None,
             _ => Some(format!(
-                "to get them from Karpenter, allow {} in its NodePool. Then give the members a \
+                "to have Karpenter add them, allow {} in its NodePool. Then give the members a \
                  DoNotSchedule spread constraint on {level}, with minDomains: {needed}",
                 words::levels(level, needed),
             )),
@@ -264,8 +265,8 @@ impl Remedies<'_> {
                 None => format!("{field} in the {target}"),
             };
             let text = format!(
-                "{text}: change {place}. Do that only while all members are ready, and as the \
-                 database's manual says"
+                "{text}: change {place}. Do that only while all members are ready. Follow \
+                 the database's manual"
             );
             return changed(&target, &field, text, None, None);
         }

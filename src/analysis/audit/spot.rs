@@ -35,7 +35,7 @@ pub(super) fn finding(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Find
     let spot = words::names(nodes.iter().copied());
     let title = format!("{name} {outage} if the cloud reclaimed spot nodes {spot}");
     let pods = words::names(on_spot.iter().map(|member| &member.pod.key.name));
-    let cause = format!("these nodes can all go at once, and they run {pods}");
+    let cause = format!("they run {pods}, and can all be reclaimed at once");
     Some(Finding {
         remedy: format!(
             "use node affinity to keep at least {} off nodes labelled {key}={value}",

@@ -132,8 +132,9 @@ impl AuditedBudget<'_> {
             None if self.is_waiting() => {
                 let healthy = self.allowance.healthy;
                 let all = self.pods();
-                let are = if healthy == 1 { "is" } else { "are" };
-                format!("{refusal} while only {healthy} of its {all} pods {are} healthy")
+                let are = if healthy <= 1 { "is" } else { "are" };
+                let healthy = if healthy == 0 { "none" } else { &format!("only {healthy}") };
+                format!("{refusal} while {healthy} of its {all} pods {are} healthy")
             }
             None => refusal,
         }

@@ -20,7 +20,7 @@ pub(crate) const KEEPS_BUDGET: &str =
     "With its default node-drain-policy, Longhorn then blocks the drain";
 
 pub(crate) fn remedy() -> Step {
-    let policy = "if you only reboot the nodes, set Longhorn's node-drain-policy to \
+    let policy = "if the nodes are rebooted and not replaced, set Longhorn's node-drain-policy to \
                   allow-if-replica-is-stopped";
     Step::manual(policy)
         .adding(Label::Risk, ["do not delete Longhorn's PodDisruptionBudget. It protects the data"])

@@ -323,7 +323,7 @@ fn suggestion(
         Subject::NodeLabels => crowding(question, pod, nodes),
         Subject::Taints if is_of_pod => crowding(question, pod, nodes),
         _ => (relaxes("/topologySpreadConstraints") || relaxes("/affinity/podAntiAffinity"))
-            .then(|| "more pods may then be in one place, and fail together".to_owned()),
+            .then(|| "more pods may then share a host or zone, and fail together".to_owned()),
     });
     let cause = volumes::refusal_there(question, pod, verdict).unwrap_or(cause);
 

@@ -116,7 +116,7 @@ fn no_free_storage(
         "its scheduler reports too little free storage for claim {} on every suitable node",
         claim.key.name
     );
-    let text = format!("add disks for StorageClass \"{}\", or request less storage", claim.class);
+    let text = format!("add capacity to StorageClass \"{}\", or request less storage", claim.class);
     let show = Command::kubectl("describe csistoragecapacities --all-namespaces");
     Some(volumes::change(question, cause, vec![Step::inspect(text, show)]))
 }

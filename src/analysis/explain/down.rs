@@ -70,7 +70,7 @@ fn change(
             "wait until it has stopped. If it does not, look at its events and finalizers",
         ),
         DownReason::NotReady => {
-            (why_not_ready(question, pod), "look at its events and the state of its containers")
+            (why_not_ready(question, pod), "look at the events and the state of the containers")
         }
     };
     SuggestedChange::new(HEALTH, cause, vec![Step::inspect(text, describe("pod", &pod.key))], 0)
@@ -214,7 +214,7 @@ fn give_up(node: &Str, effect: &str) -> Step {
         "the taint deletes the pods on that node, in all namespaces",
         "if the node still runs, two pods can write to one volume",
     ];
-    let other = "if it is surely off, delete the Node. Its volumes then detach in 6 minutes";
+    let other = "if the node is surely off, delete it. Its volumes detach 6 minutes later";
     let is_silent =
         Command::kubectl("wait").object("node", node).expect_condition("condition=Ready=Unknown");
     let taint = Command::kubectl("taint nodes")

@@ -54,7 +54,7 @@ pub(super) fn edited(
             vec![edit.restarting(&text, Some(patch), edit.patch_template(patch, None))]
         }
         (_, _, Some(step)) => {
-            let later = format!("when all pods are ready, also add it to {kind} {name}");
+            let later = format!("when all pods are ready, make the same change in {kind} {name}");
             return (format!("{text}; {later}"), vec![step, Step::manual(later)]);
         }
         // The pod template of a Job cannot be changed.
@@ -102,8 +102,7 @@ impl OwnerEdit<'_> {
         let is_held = !self.running.is_empty() && strategy["type"] != "OnDelete";
 
         let on_delete = is_held.then(|| json!({"type": "OnDelete", "rollingUpdate": null}));
-        let hold =
-            if is_held { ". Pause updates, so that no healthy pod restarts yet" } else { "" };
+        let hold = if is_held { ", and pause the rolling update of the pods" } else { "" };
         let action = Action::Patch { restarts: Vec::new(), spec: Some(patch.clone()) };
         let command = self.patch_template(patch, on_delete);
         let mut steps = vec![Step::new(action, format!("{text}{hold}")).with([command])];

@@ -18,7 +18,7 @@ impl MissingPods {
     pub(crate) fn of(group: &GroupStanding<'_>) -> Option<Self> {
         let asker = &group.pods.absence.as_ref()?.asker;
         let text = match asker.is_custom() {
-            true => "read its status, its events and the log of its operator",
+            true => "read that resource's status and events, and the operator's log",
             false => "read its events",
         };
         Some(Self {

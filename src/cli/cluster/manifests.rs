@@ -90,7 +90,7 @@ impl ManifestArgs {
     pub fn warn_of_example_zones(&self) {
         if self.example_flag().is_none() {
             let lack = if has_kubeconfig() { "Node in the files" } else { "kubeconfig" };
-            warn(format_args!("there is no {lack}, so Quorate makes up three example zones"));
+            warn(format_args!("there is no {lack}, so Quorate uses three example zones"));
         }
     }
 }

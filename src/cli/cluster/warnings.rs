@@ -40,7 +40,7 @@ pub(super) fn of_dump(objects: &Objects, path: &Path) -> Vec<String> {
     let mut owners = objects.pods.iter().filter_map(|pod| pod.metadata.controller());
     let is_of_set = |owner: &OwnerReference| owner.kind == "StatefulSet" && !owner.is_custom();
     let sets = (objects.stateful_sets.is_empty() && owners.any(is_of_set))
-        .then(|| format!("{source} has no StatefulSets, so the result can miss absent members"));
+        .then(|| format!("{source} has no StatefulSets, so missing pods may go unnoticed"));
     partial.into_iter().chain(storage).chain(sets).collect()
 }
 

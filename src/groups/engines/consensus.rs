@@ -97,7 +97,7 @@ fn vault(server: &Server<'_>) -> Vec<Need> {
     if !server.has_claims {
         return vec![need.doubting_copies("its storage has several copies (no pod has a claim)")];
     }
-    let integrated = "the servers use integrated storage";
+    let integrated = "it uses integrated (Raft) storage";
     need.terms.copies = Some(Fact::assumed(integrated));
     vec![need.assuming(integrated)]
 }

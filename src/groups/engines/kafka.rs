@@ -79,7 +79,7 @@ fn brokers(server: &Server<'_>) -> Need {
     if server.setting(OFFSETS).is_some_and(|setting| setting.number() == Some(1)) {
         need = need.doubting_copies("consumers can commit: their offsets have 1 copy");
     } else if is_read {
-        need.terms.copies = Some(Fact::assumed("no topic has fewer copies than the default"));
+        need.terms.copies = Some(Fact::assumed("all topics use the default replication"));
     }
     server.with_rack(need, &["KAFKA_CFG_BROKER_RACK", "KAFKA_BROKER_RACK", "broker.rack"])
 }

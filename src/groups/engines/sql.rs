@@ -242,7 +242,7 @@ fn postgresql(server: &Server<'_>) -> Vec<Need> {
         name: "instances",
         modes: &["POSTGRES_REPLICATION_MODE", "POSTGRESQL_REPLICATION_MODE"],
         sources: &["POSTGRES_MASTER_HOST", "POSTGRESQL_MASTER_HOST"],
-        failover: "use Patroni or an operator, which promotes a replica automatically",
+        failover: "use Patroni, or an operator with automatic failover",
     };
     replication.needs_with_doubt(server, confirming)
 }

@@ -73,7 +73,7 @@ fn all_commands_ignore_volumes_that_a_dump_lacks() {
             ("plan --commands", "shop-dc1-r3-sts-0 to node n4"),
             ("what-if drain n3", "would complete"),
         ] {
-            assert_eq!(run(command, &["--snapshot", &dump]).prints(expected).stderr, warning);
+            assert_eq!(run(command, &["--snapshot", &dump]).says(expected).stderr, warning);
         }
     }
 }

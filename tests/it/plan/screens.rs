@@ -27,7 +27,7 @@ fn a_move_is_one_line_with_its_cost() {
     let untested = ["classic queues", "has not tested"];
     run("plan --demo", &[]).exits(0).shows(&untested, &["--apply"]);
 
-    let no_claim = "loses any data";
+    let no_claim = "no volume claim";
     newcomer("plan --snapshot @zone-a.json").exits(0).says(no_claim).omits("starts empty");
     let unproven = ["by hand", "knows no commands", "free storage"];
     Dump::of("reports/no-free-storage-plan").ask("plan").exits(0).shows(&unproven, &["--apply"]);

@@ -33,7 +33,7 @@ pub(super) fn add_obstacles(
             Some(budget) => (
                 budget.key().to_string(),
                 budget.refusal(Some(&pod.key.name)),
-                "run kubectl drain yourself, so that an operator can switch the primary away",
+                "run kubectl drain by hand. The database's operator can then switch over",
             ),
             None if pod.template.mobility.blocks_karpenter => (
                 database.clone().or_else(|| owner_of(pod)).unwrap_or_else(|| pod.key.to_string()),
@@ -43,10 +43,10 @@ pub(super) fn add_obstacles(
             None => continue,
         };
         let node = view.nodes().name(node);
-        let because = format!("{cause}. Karpenter then does not start to drain node {node}");
+        let because = format!("{cause}. So Karpenter never starts to drain node {node}");
         let grace = format!(
             "set spec.template.spec.terminationGracePeriod in the NodePool {name}. Karpenter then \
-             drains the node, and deletes the pods that are left after that time"
+             drains the node, and deletes any pods left when that period ends"
         );
         let obstacle = Obstacle::new(Kind::MayBlock, object, &because, "")
             .fixed_by(vec![Step::manual(change).adding(Label::Or, [grace])]);

@@ -212,7 +212,7 @@ fn add_stops(
         } else if let Some(needed) = drain.stopped_by.get(&name) {
             let needed = report.now.names.short(needed);
             let because = format!("the database depends on {needed}, which would go down");
-            let remedy = format!("first run {needed} with 3 members, on different nodes");
+            let remedy = format!("scale {needed} to 3 members on different nodes first");
             report.add(Obstacle::new(Kind::Stops, name, &because, &remedy), order);
         } else if stops {
             let because = "the drain leaves it too few members";
