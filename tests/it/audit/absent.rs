@@ -35,7 +35,7 @@ fn a_database_without_pods_is_down_if_a_claim_has_data() {
 #[test]
 #[ignore = "needs an optimized build"]
 fn a_volume_that_a_job_still_fills_has_no_data() {
-    let dump = Dump::of("reports/cnpg-no-pod").without(&["pg-1"]);
+    let dump = Dump::of("reports/cnpg-no-pod").without(&["pg-1"]).set("pg", "status", json!({}));
     assert_eq!(state(&dump, "pg", "instances"), json!([null, 2]));
     dump.ask("audit --fail-on risk,down").exits(0);
     dump.ask(GATES).exits(1);
