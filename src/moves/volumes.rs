@@ -72,7 +72,7 @@ pub(super) fn retain(grant: &Grant) -> Option<Step> {
 
     let text = format!(
         "set the reclaim policy of {} to Retain. Keep that volume until the database is \
-                 healthy again",
+         healthy again",
         all_of(names, VOLUMES_NAMED_MAX)
     );
     Some(Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text).with(grant.retain()))

@@ -128,7 +128,8 @@ fn nodes_verdict(plan: &NodePlan, what: &str) -> String {
             rest.unwrap_or_default()
         );
     }
-    let cause = why_unsafe(plan);
+    let failure = plan.stopped_by.as_ref().map_or("one failure".to_owned(), loss_of);
+    let cause = plan.obstacle.as_ref().map_or(failure + " would still stop a database", reason);
     let rest = match plan.nodes() {
         0 => "More nodes would not help".to_owned(),
         _ => format!("{action} to come as close as they allow"),
@@ -153,14 +154,13 @@ pub(crate) fn nodes_table(plan: &NodePlan, screen: &Screen) -> String {
 pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> String {
     let plan = found.nodes_to_rebuild.as_ref().unwrap_or(&found.nodes);
     let is_rebuild = found.nodes_to_rebuild.is_some();
-    let pods = if is_rebuild { "them" } else { "the lost pods" };
     let is_unsafe = plan.is_safe == Some(false) && plan.first_pending.is_none();
     if !is_rebuild && plan.is_safe == Some(true) && plan.nodes() == 0 {
         return String::new();
     }
-    let (title, risk) = match is_rebuild {
-        true => ("the stranded pods would need new volumes", "a new volume starts empty"),
-        false => ("the lost pods would need room on other nodes", ""),
+    let (title, pods, risk) = match is_rebuild {
+        true => ("the stranded pods would need new volumes", "them", "a new volume starts empty"),
+        false => ("the lost pods would need room on other nodes", "the lost pods", ""),
     };
     let fix = if is_unsafe { action(plan) } else { nodes_verdict(plan, pods) };
     let rest = if is_unsafe { "one more failure could still stop a database" } else { "" };
@@ -168,13 +168,6 @@ pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> 
     let card = card.say(Label::Fix, &format!("only after a permanent loss: {fix}"));
     let card = card.say(Label::Risk, rest).say(Label::Risk, risk);
     format!("\n{}{}", card.text(screen), nodes_table(plan, screen))
-}
-
-fn why_unsafe(plan: &NodePlan) -> String {
-    plan.obstacle.as_ref().map(reason).unwrap_or_else(|| {
-        let failure = plan.stopped_by.as_ref().map_or("one failure".to_owned(), loss_of);
-        format!("{failure} would still stop a database")
-    })
 }
 
 fn reason(obstacle: &Obstacle) -> String {

@@ -99,15 +99,14 @@ pub(super) fn doubts(
     by_reason(doubts).map(|(reason, groups)| {
         let title = format!("the effect on {} is not known", names.all_of(groups));
         let card = Card::new("Unknown", Tone::Warning, title).say(Label::Cause, reason);
-        let card = card.say(Label::Fix, "run the audit, and follow its advice");
-        card.command(Label::More, call.line(&Command::quorate("audit")))
+        let audit = call.line(&Command::quorate("audit"));
+        card.say(Label::Fix, "run the audit, and follow its advice").command(Label::More, audit)
     })
 }
 
 pub(super) fn unknown_returns(pods: &BTreeMap<String, String>) -> impl Iterator<Item = Card> {
     by_reason(pods).map(|(reason, pods)| {
-        let title =
-            format!("{} may not become ready after a restart", all_of(pods, NAMES_SHOWN_MAX));
+        let title = all_of(pods, NAMES_SHOWN_MAX) + " may not become ready after a restart";
         let card = Card::new("Unknown", Tone::Warning, title).say(Label::Cause, reason);
         card.say(Label::Fix, "check that each new pod is ready before you drain the next node")
     })

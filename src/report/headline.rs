@@ -94,9 +94,8 @@ pub(super) fn names(map: &Map) -> Names {
 
 fn unread(charts: usize) -> Option<String> {
     let were = if charts == 1 { "was" } else { "were" };
-    (charts > 0).then(|| {
-        format!("{} {were} not read, and may have more databases.", counted(charts, "chart"))
-    })
+    let count = counted(charts, "chart");
+    (charts > 0).then(|| format!("{count} {were} not read, and may have more databases."))
 }
 
 /// The sentence about the working databases that a single failure would stop, if there are any.

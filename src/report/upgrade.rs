@@ -37,8 +37,7 @@ pub(crate) fn upgrade_text(
     let opening = opening(&report.now.down, report.now.unread_charts, names);
     let other = which(report.now.down.len(), report.now.unread_charts > 0);
     let effects = |it: &UpgradeReport| effects(it, other);
-    let mut text =
-        screen.headline(&format!("{opening}{} {}", outcome(first, false), effects(first)));
+    let mut text = screen.headline(&(opening + &outcome(first, false) + " " + &effects(first)));
     if first.outcome != Ending::Finishes && !first.cordoned.is_empty() {
         let nodes = all_of(&first.cordoned, most);
         text += &paragraph(&format!("First uncordon {nodes}, and ask again when all pods run."));
@@ -185,13 +184,11 @@ fn describe(obstacle: &Obstacle, report: &UpgradeReport, most: usize, call: &Inv
     let tone = if *kind <= Kind::Blocks { Tone::Danger } else { Tone::Warning };
     // Cards with one level and title are merged, which must not mix accepted causes with open ones.
     let level = if acceptance(obstacle).is_some() { "Accepted" } else { level };
+    let impact = if hangs { "the pod stays down, which blocks the next drain" } else { "" };
     let card = Card::new(level, tone, title)
         .say(Label::Cause, because)
         .say(Label::Cause, &before.unwrap_or_default())
-        .say(
-            Label::Impact,
-            if hangs { "the pod stays down, which blocks the next drain" } else { "" },
-        )
+        .say(Label::Impact, impact)
         .places(&obstacle.places, "", most);
     if let Some(reason) = acceptance(obstacle) {
         return card.say(Label::Impact, &format!("this is accepted: {reason}"));

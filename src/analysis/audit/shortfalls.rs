@@ -63,10 +63,8 @@ pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> 
         _ => (Severity::Medium, FindingKind::SinglePoint),
     };
     let title = format!("{} has no redundancy", words::name(remedies.snapshot, &group.key));
-    let impact = format!(
-        "it would stop if any one {} failed. Moving pods does not help",
-        words::unit(group)
-    );
+    let unit = words::unit(group);
+    let impact = format!("it would stop if any one {unit} failed. Moving pods does not help");
     Some(Finding {
         remedy: remedies.tolerate(group),
         ..Finding::about(group, severity, kind).saying(&title, &words::rule(group), &impact)
