@@ -88,6 +88,11 @@ def fill(api: Api) -> None:
         list(pool.map(lambda index: fill_namespace(api, index), range(NAMESPACES)))
 
 
+def cpu_seconds(process: int) -> float:
+    threads = Path(f"/proc/{process}/task").glob("*/schedstat")
+    return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e9
+
+
 def watch(programs: list[str], kubeconfig: Path) -> list[tuple[float, float]]:
     """The CPU seconds and the peak MiB of daemons that run side by side."""
     flags = ["run", "--shadow", f"--kubeconfig={kubeconfig}", "--http-port=0"]
@@ -97,10 +102,8 @@ def watch(programs: list[str], kubeconfig: Path) -> list[tuple[float, float]]:
     for daemon in daemons:
         if daemon.poll() is not None:
             raise RuntimeError("a daemon has ended")
-        threads = Path(f"/proc/{daemon.pid}/task").glob("*/schedstat")
-        nanoseconds = sum(int(thread.read_text().split()[0]) for thread in threads)
         peak = re.findall(r"VmHWM:\s+(\d+)", Path(f"/proc/{daemon.pid}/status").read_text())[0]
-        figures.append((nanoseconds / 1e9, int(peak) / 1024))
+        figures.append((cpu_seconds(daemon.pid), int(peak) / 1024))
         daemon.kill()
         daemon.wait()
     return figures
