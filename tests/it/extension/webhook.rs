@@ -90,7 +90,7 @@ fn quorate_binds_the_pods_of_an_operator_and_kube_scheduler_does_while_it_is_dow
     let _replicas = rig.replicas::<1>();
     wait_for_scheduler(&rig, Some("quorate"));
     let check = rig.quorate("check");
-    assert!(check.contains("were not enforced: shop/queue-server-1 1."), "{check}");
+    assert!(check.contains("were not enforced: shop/queue-server-1 Fix:"), "{check}");
 }
 
 #[test]
