@@ -207,7 +207,7 @@ fn ceph_has_the_rule_of_its_weakest_pool_or_no_verdict() {
         ("CephBlockPool", "{replicated: {size: 1}}", "abc", "no redundancy"),
         ("CephFilesystem", &files, "abc", "would stop if a single zone failed"),
         ("CephBlockPool", doubled, "a?b?c?", "may be at risk"),
-        ("CephBlockPool", "{deviceClass: ssd, replicated: {size: 3}}", "a?b?c?", "not everything"),
+        ("CephBlockPool", "{deviceClass: ssd, replicated: {size: 3}}", "a?b?c?", "may be at risk"),
         ("CephClient", "{}", "a?b?c?", "may be at risk"),
     ] {
         let change = |object: &mut Value| {
