@@ -15,7 +15,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from deployments import Api, Json, cpu_seconds, owner, report
+from deployments import Api, Json, api_server, cpu_seconds, owner, report
 
 DATABASES = 5000
 NODES = 200
@@ -138,19 +138,12 @@ def race(api: Api, programs: list[str], kubeconfig: Path) -> list[tuple[float, f
 
 
 def main(control_plane: str, old: str, new: str) -> None:
-    script = Path(__file__).parent.parent / "tests/control-plane/start.sh"
-    command = [str(script), control_plane, "--bare"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as cluster:
-        try:
-            line = cluster.stdout.readline() if cluster.stdout else ""
-            kubeconfig = Path(re.findall(r"KUBECONFIG=(\S+)", line)[0])
-            api = Api(kubeconfig)
-            fill(api)
-            rounds = [race(api, [old, new], kubeconfig) for _ in range(ROUNDS)]
-            report("milliseconds for a binding", [(a[0], b[0]) for a, b in rounds])
-            report("CPU seconds of the daemon", [(a[1], b[1]) for a, b in rounds])
-        finally:
-            cluster.terminate()
+    with api_server(control_plane) as kubeconfig:
+        api = Api(kubeconfig)
+        fill(api)
+        rounds = [race(api, [old, new], kubeconfig) for _ in range(ROUNDS)]
+        report("milliseconds for a binding", [(a[0], b[0]) for a, b in rounds])
+        report("CPU seconds of the daemon", [(a[1], b[1]) for a, b in rounds])
 
 
 if __name__ == "__main__":

@@ -12,7 +12,9 @@ import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -122,23 +124,29 @@ def report(what: str, pairs: list[tuple[float, float]]) -> None:
     print(f"{what}: old {old:.2f}, new {new:.2f}, {ratio}")
 
 
-def main(control_plane: str, old: str, new: str) -> None:
+@contextmanager
+def api_server(control_plane: str) -> Iterator[Path]:
+    """Runs an API server without controllers, and gives its kubeconfig."""
     script = Path(__file__).parent.parent / "tests/control-plane/start.sh"
     command = [str(script), control_plane, "--bare"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as cluster:
         try:
             line = cluster.stdout.readline() if cluster.stdout else ""
-            kubeconfig = Path(re.findall(r"KUBECONFIG=(\S+)", line)[0])
-            fill(Api(kubeconfig))
-            rounds = [watch([old, new], kubeconfig) for _ in range(ROUNDS)]
-            report("CPU seconds of the daemon", [(a[0], b[0]) for a, b in rounds])
-            report("peak MiB of the daemon", [(a[1], b[1]) for a, b in rounds])
-            dump = kubeconfig.parent / "dump.json"
-            dump.write_bytes(subprocess.check_output([old, "dump", f"--kubeconfig={kubeconfig}"]))
-            times = [(audit(old, dump), audit(new, dump)) for _ in range(5 * ROUNDS)]
-            report("seconds of the audit", times)
+            yield Path(re.findall(r"KUBECONFIG=(\S+)", line)[0])
         finally:
             cluster.terminate()
+
+
+def main(control_plane: str, old: str, new: str) -> None:
+    with api_server(control_plane) as kubeconfig:
+        fill(Api(kubeconfig))
+        rounds = [watch([old, new], kubeconfig) for _ in range(ROUNDS)]
+        report("CPU seconds of the daemon", [(a[0], b[0]) for a, b in rounds])
+        report("peak MiB of the daemon", [(a[1], b[1]) for a, b in rounds])
+        dump = kubeconfig.parent / "dump.json"
+        dump.write_bytes(subprocess.check_output([old, "dump", f"--kubeconfig={kubeconfig}"]))
+        times = [(audit(old, dump), audit(new, dump)) for _ in range(5 * ROUNDS)]
+        report("seconds of the audit", times)
 
 
 if __name__ == "__main__":
