@@ -159,8 +159,8 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
             .to_owned(),
         Gap::Copies(_) => "tell Quorate how many copies the database keeps. The command below \
                            prints a PlacementPolicy for this. In it, change the line `rule:` to \
-                           `rule: copies`, and add `replicationFactor: NUMBER`. Then apply it, or \
-                           add its file to the audit"
+                           `rule: copies`. Add `replicationFactor` (all copies) and `needed` (how \
+                           many must be up). Then apply it, or add its file to the audit"
             .to_owned(),
         Gap::Roles(None) => "add --ask to this command, or to the one for the dump".to_owned(),
         Gap::Roles(Some(_)) => "ask again when all members run and answer".to_owned(),
