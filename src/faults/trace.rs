@@ -1,7 +1,7 @@
 //! Formats a write as a line of the trace.
 
 use super::history::{StoredObject, StoredWrite};
-use super::scene::is_ready;
+use super::scene::{ResourceSum, is_ready};
 
 impl StoredWrite {
     pub(super) fn describe(&self) -> String {
@@ -48,8 +48,11 @@ impl StoredWrite {
                 format!("{by:?} writes {} {key} @{revision}", self.kind.plural())
             }
             Some(StoredObject::Pod(pod)) => format!(
-                "{by:?} writes pod {key} @{revision}: uid {} on {:?} nominated {:?} {}{}{}",
+                "{by:?} writes pod {key} @{revision}: uid {}, {}m at priority {}, on {:?} \
+                 nominated {:?} {}{}{}",
                 pod.metadata.uid,
+                ResourceSum::of_pod(pod).cpu,
+                pod.priority(),
                 &*pod.spec.node_name,
                 &*pod.status.nominated_node_name,
                 pod.status.phase,
