@@ -461,3 +461,36 @@ fn a_member_waits_for_a_cordoned_host_rather_than_share_one() {
         site.set(running(1, "a2", false));
     });
 }
+
+/// The node of the first member, while its siblings run on `others` and the nodes `down` are lost.
+fn node_beside(site: &mut Site, others: &[&str], down: &[&str]) -> String {
+    site.scale(others.len() as u32 + 1);
+    others.iter().for_each(|name| site.add_node(host(name, "8")));
+    down.iter().for_each(|name| site.close(name, UNREACHABLE, 0));
+    for (ordinal, node) in (1..).zip(others) {
+        site.add_volume(ordinal, &[]);
+        site.set(running(ordinal, node, !down.contains(node)));
+    }
+    site.add_volume(0, &[]);
+    site.set(member(0).claim("data-0"));
+    site.pass(SECOND);
+    site.node_of("db-0").to_string()
+}
+
+#[test]
+fn while_a_zone_is_down_safety_today_comes_before_safety_after_a_scale_down() {
+    let mut site = Site::new(None);
+    // Only on `a2` would the first three members have a host each, but as the third in its zone.
+    assert_eq!(node_beside(&mut site, &["b1", "a1", "a2", "c1"], &["c1"]), "b1");
+}
+
+#[test]
+fn a_member_does_not_make_a_host_fatal_to_even_out_two_zones() {
+    let check = |others: &[&str], down: &[&str]| {
+        let mut site = Site::new(None);
+        site.add_policy(json!({"rule": "copies", "replicationFactor": 3, "needed": 2}));
+        assert_eq!(node_beside(&mut site, others, down), "a2", "{down:?}");
+    };
+    check(&["a1", "a3", "a4", "b1"], &["a3", "a4"]);
+    check(&["a1", "a1", "a3", "b1"], &[]);
+}

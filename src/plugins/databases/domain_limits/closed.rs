@@ -64,6 +64,15 @@ pub(super) struct GroupOfPod {
     is_single: bool,
 }
 
+impl ClosedDomains {
+    /// Whether the limit protects nothing: the loss of each of its domains stops the group already.
+    pub(super) fn only_balances(&self) -> bool {
+        let GroupOfPod { units, own_level, .. } = &*self.group;
+        let is_share = self.cause == Cause::Full && self.limit > units.tolerance.max(1);
+        is_share && !self.is_required && own_level.is_none()
+    }
+}
+
 impl GroupOfPod {
     pub(super) fn new(pod: &PodInfo, membership: &Membership, group: &Group) -> Rc<Self> {
         let units = Units::beside(&pod.uid, membership, group);

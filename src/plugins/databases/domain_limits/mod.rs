@@ -37,11 +37,11 @@ const NO_DRIVER: &str = "node(s) without the CSI driver of the pod's volumes";
 pub struct DomainLimits {
     /// The closed domains of each level, the widest level first.
     levels: Vec<ClosedDomains>,
-    /// Domains that would have too many members after a scale-down. The pod avoids them only if the
-    /// limits in `levels` leave it a node elsewhere.
+    /// Domains that would have too many members after a scale-down. The pod avoids them only if
+    /// `levels` and `crowded` leave it a node elsewhere: safety today comes first.
     after_shrinking: Vec<CrowdedAfterShrinking>,
     /// Domains that are [crowded](Cause::Crowded), but within their limit. They are avoided only if
-    /// all other limits leave another node.
+    /// the limits in `levels` leave another node.
     crowded: Vec<ClosedDomains>,
     /// Nodes that lack the CSI driver of the pod's volumes. The pod would not start there, so the
     /// filter refuses them unless no other node is left.
@@ -259,6 +259,15 @@ impl DomainLimits {
             let Some(widest) = kept.iter().position(|level| !level.is_required) else { break };
             kept.remove(widest);
         }
+        // Even shares of too few zones are no reason to let the loss of one host stop the group.
+        for hosts in self.crowded.iter().filter(|level| level.level == HOST) {
+            let others = kept.iter().copied().filter(|level| !level.only_balances());
+            let limits: Vec<_> = others.chain([hosts]).collect();
+            let is_forced = open_nodes(&kept, nodes).is_subset(&hosts.nodes);
+            if is_forced && !open_nodes(&limits, nodes).is_empty() {
+                kept = limits;
+            }
+        }
         unlabelled
             .into_iter()
             .fold(kept, |kept, level| avoiding(level, &kept, nodes).unwrap_or(kept))
@@ -294,11 +303,11 @@ impl<F: FnOnce() -> DomainLimits> Filter for LimitFilter<F> {
                 open.difference_with(&refused);
             }
         };
-        for CrowdedAfterShrinking { nodes, size, .. } in &self.limits.after_shrinking {
-            avoid(nodes, &|| reasons::unsafe_after_shrinking(*size));
-        }
         for level in &self.limits.crowded {
             avoid(&level.nodes, &|| level.reason());
+        }
+        for CrowdedAfterShrinking { nodes, size, .. } in &self.limits.after_shrinking {
+            avoid(nodes, &|| reasons::unsafe_after_shrinking(*size));
         }
     }
 
