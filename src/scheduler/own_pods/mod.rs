@@ -40,10 +40,11 @@ const RENEWS_BELOW_OPEN_CALLS: usize = 8;
 /// The least time between two renewals of any holds. Ten holds are still renewed on time, and
 /// thousands cost the API server no more than those ten.
 const RENEWAL_PAUSE: Duration = Duration::from_millis(500);
-/// The API server gives up a call after a minute. A pod that has not appeared by then never will.
-const CREATED_WITHIN: Duration = Duration::from_secs(60);
+/// When a created pod appears at the latest: the API server gives up a call after a minute, and the
+/// watch may lag for 90 s before the cache counts as stale.
+const CREATED_WITHIN: Duration = Duration::from_secs(150);
 /// How long the duration of a slow call is remembered. Equals the API server's timeout for calls.
-const LATENCY_COUNTS_FOR: Duration = CREATED_WITHIN;
+const LATENCY_COUNTS_FOR: Duration = Duration::from_secs(60);
 const LABEL_LENGTH_MAX: usize = 63;
 
 #[derive(Debug, Default)]
@@ -62,8 +63,8 @@ pub(super) struct Keeper {
     next_renewal: Instant,
     /// How long the slowest recent call took, and when it ended.
     slowest: (Duration, Instant),
-    /// When the first and the latest hold call failed since a hold was last set. All holds time out
-    /// from the first failure, so members that start in sequence do not each wait `FAILING_MAX`.
+    /// When the first and the latest hold call failed since one was set or denied. All holds time
+    /// out from the first failure, so members that start in order do not each wait `FAILING_MAX`.
     outage: Option<(Instant, Instant)>,
     /// When the newest anchor was created, and its requests after admission.
     newest_anchor: (Option<Timestamp>, Resources),
@@ -292,7 +293,7 @@ impl Keeper {
             pod.on_reply(step, reply, now);
             match (step, answer) {
                 _ if pod.order.kind != OwnPodKind::Hold => {}
-                (Step::Nominate, Answer::Settled) => self.outage = None,
+                (Step::Nominate, Answer::Settled) | (_, Answer::Denied) => self.outage = None,
                 (Step::Create | Step::Nominate, Answer::Failed(_)) => {
                     let outage = self.outage.filter(|(_, last)| now.since(*last) < FAILING_MAX);
                     let first = outage.map_or(now, |(first, _)| first);

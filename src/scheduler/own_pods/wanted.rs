@@ -26,6 +26,9 @@ const QUICK_CALLS_MAX: u32 = 20;
 /// A pod is marked failed once its calls have failed this long. Otherwise, a broken webhook for the
 /// namespace of holds would stop all new databases. Equals a member's short wait for a node.
 pub(super) const FAILING_MAX: Duration = SHORT_WAIT;
+/// While calls fail, one is sent or ends at least every 32 s. After a longer gap, the process was
+/// frozen or its clock has jumped, and that time says nothing about the API server.
+const GAP_MAX: Duration = Duration::from_secs(40);
 /// The retry pause after the API server denies a call, or after too many calls for one pod.
 const FAILURE_PAUSE: Duration = Duration::from_secs(30);
 /// How often a nominated hold pod is updated. After kube-scheduler 1.31 or 1.34 restarts, it
@@ -77,6 +80,7 @@ pub(super) struct WantedPod {
     /// Whether a binding waits for this hold's next renewal. Such a renewal is not rate-limited.
     pub is_renewal_awaited: bool,
     creation: RepairOp,
+    refreshed: Instant,
     /// The last API call, and the earliest time to repeat it.
     last: Option<(Step, Instant)>,
     calls: u32,
@@ -114,6 +118,7 @@ impl WantedPod {
             failing_since: None,
             is_renewal_awaited: false,
             creation,
+            refreshed: Instant::default(),
             last: None,
             calls: 0,
             failures: Default::default(),
@@ -143,6 +148,9 @@ impl WantedPod {
             && let Some(cause) = self.losses.observe(shown, now)
         {
             self.unreported = Some(cause);
+        }
+        if now.since(std::mem::replace(&mut self.refreshed, now)) > GAP_MAX {
+            self.failing_since = None;
         }
         let is_late = self.failing_since.is_some_and(|since| now.since(since) >= FAILING_MAX);
 

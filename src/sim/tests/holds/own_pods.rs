@@ -69,6 +69,32 @@ fn calls_that_fail_for_good_delay_all_members_by_one_short_wait() {
 }
 
 #[test]
+fn the_time_in_which_the_process_was_frozen_does_not_count_as_failure() {
+    let mut site = Site::with_one_node("4");
+    site.refuses = is_creation;
+    site.refused_with = NO_WEBHOOK;
+    site.set(with_disk(0));
+    site.pass(SECOND);
+    site.now = site.now.plus(5 * MINUTE);
+    site.pass(MINUTE);
+    assert_eq!(site.ordered_volumes(), [""; 0]);
+}
+
+#[test]
+fn calls_that_fail_between_denials_are_no_lasting_outage() {
+    let mut site = Site::with_one_node("8");
+    site.refuses = is_creation;
+    for ordinal in 0..3 {
+        site.refused_with = NO_WEBHOOK;
+        site.set(with_disk(ordinal));
+        site.pass_selecting(1);
+        assert_eq!(site.ordered_volumes().len(), ordinal as usize);
+        site.refused_with = (403, "exceeded quota");
+        site.pass_selecting(100);
+    }
+}
+
+#[test]
 fn a_pod_without_a_new_volume_waits_only_briefly_for_its_hold() {
     let mut site = Site::with_one_node("4");
     site.loses = is_creation;
