@@ -54,4 +54,10 @@ impl Demand<'_> {
         let taken = self.taken.get(node.index()).copied().unwrap_or(0);
         self.offer(node).saturating_sub(taken)
     }
+
+    /// Like `left`, but without the room that is held or nominated for other pods.
+    pub(crate) fn spare(&self, node: NodeIndex, view: &View<'_>) -> i64 {
+        let expected = view.snapshot().nominated_for(view.nodes().name(node));
+        expected.map(|pod| self.of(pod)).fold(self.left(node), i64::saturating_sub)
+    }
 }

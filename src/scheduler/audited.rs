@@ -127,6 +127,7 @@ fn node_differs(cache: &Cache, node: &api::Node) -> Differs {
     ])
 }
 
+/// Like a pod, a claim or a volume can be ahead of the list, after a write of Quorate.
 fn storage_differs(cache: &Cache, listed: &ObjectChange) -> Differs {
     let volumes = &cache.snapshot.volumes;
     match listed {
@@ -168,6 +169,9 @@ fn storage_differs(cache: &Cache, listed: &ObjectChange) -> Differs {
 fn claim_differs(known: Option<&ClaimInfo>, claim: &api::PersistentVolumeClaim) -> Differs {
     let listed = ClaimInfo::new(claim);
     let Some(known) = known else { return Some(PRESENCE) };
+    if is_older(&listed.resource_version, &known.resource_version) {
+        return None;
+    }
     first(&[
         ("metadata.uid", known.uid != listed.uid),
         ("spec.volumeName", known.volume != listed.volume),
@@ -182,6 +186,9 @@ fn claim_differs(known: Option<&ClaimInfo>, claim: &api::PersistentVolumeClaim) 
 fn volume_differs(known: Option<&VolumeInfo>, volume: &api::PersistentVolume) -> Differs {
     let listed = VolumeInfo::new(volume);
     let Some(known) = known else { return Some(PRESENCE) };
+    if is_older(&listed.resource_version, &known.resource_version) {
+        return None;
+    }
     first(&[
         ("metadata.uid", known.uid != listed.uid),
         ("spec.claimRef", known.claim != listed.claim),

@@ -1,5 +1,6 @@
 //! One hold: the member that it keeps room for, and how Quorate's snapshot reserves that room.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -49,7 +50,7 @@ pub(super) struct Hold {
     /// A copy of the member, nominated in the snapshot so that Quorate leaves the room free.
     stand_in: Option<Arc<PodInfo>>,
     /// Whether other pods have taken the room, and the hold has not got it back.
-    is_displaced: bool,
+    pub is_displaced: bool,
     /// Whether the member's next pod, which does not exist yet, might use another scheduler.
     pub may_lose_heir: bool,
     pub pod_name: Str,
@@ -200,11 +201,6 @@ impl Hold {
         }
     }
 
-    /// Whether the snapshot already gives the member's old or new pod room on the held node.
-    fn is_covered(&self, cache: &Cache) -> bool {
-        self.is_on_node(&self.room.predecessor, &cache.snapshot) || self.has_heir_on_node(cache)
-    }
-
     /// Whether the member's new pod is being bound to the held node, or preempts there.
     fn has_heir_on_node(&self, cache: &Cache) -> bool {
         let snapshot = &cache.snapshot;
@@ -290,19 +286,22 @@ pub(super) fn follow<'a>(
 /// Reserves each hold's room in the snapshot, unless a pod of its member already has that room.
 ///
 /// A restarting or waiting member gets room only if it still fits, or two holds would block each
-/// other from the last free place. Members with a pending pod go first. A member that has already
-/// lost its room goes later, so that it does not take the room of another member. So does one with
-/// a new volume, which has no data yet. Last comes a member that only waits for a safer node.
+/// other from the last free place. Higher priorities go first, and among equals, members with a
+/// pending pod. One that has already lost its room goes later, or it would take that of another. So
+/// does one with a new volume, which has no data. Last comes one that only waits for a safer node.
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
     holds.sort_by_cached_key(|hold| {
-        let yields = hold.room.properties().is_fallback && hold.volume_until.is_none();
-        (yields, hold.volume_until.is_some(), hold.is_displaced, hold.heir(cache).is_none())
+        let is_at_volume = hold.volume_until.is_some();
+        let yields = hold.room.properties().is_fallback && !is_at_volume;
+        let rank = Reverse(hold.model.template.priority);
+        (yields, rank, is_at_volume, hold.is_displaced, hold.heir(cache).is_none())
     });
 
     let mut counted: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();
     for hold in holds {
-        let mut is_counted = !hold.is_covered(cache);
+        let is_vacant = !hold.is_on_node(&hold.room.predecessor, &cache.snapshot);
+        let mut is_counted = is_vacant && !hold.has_heir_on_node(cache);
         if is_counted && (hold.volume_until.is_some() || hold.room.properties().must_fit) {
             let others = counted.entry(hold.room.node.clone()).or_default();
             is_counted = hold.fits_beside(others, cache);

@@ -93,7 +93,7 @@ impl Holds {
 
             let hands_over = second == Some(HoldState::Pending) && orders.keeps_room(pod_name);
             let is_nominated = hands_over || matches!(barrier, Barrier::Full);
-            let raised = Rank { class: priority_class, priority: RAISED_PRIORITY };
+            let raised = (&**priority_class, RAISED_PRIORITY);
             let rank = if hold.is_raised() { raised } else { rank_of(model) };
             let name = hold.name_of_pod(hold.is_raised());
             let first = orders.add(&name, room, model, rank, is_nominated);
@@ -148,7 +148,7 @@ impl Orders<'_> {
         name: &Str,
         room: &HeldRoom,
         sized_like: &PodInfo,
-        rank: Rank<'_>,
+        (class, priority): (&str, i32),
         is_nominated: bool,
     ) -> HoldState {
         let key = PodKey::new(self.namespace.clone(), name.clone());
@@ -156,8 +156,8 @@ impl Orders<'_> {
         let requested = &sized_like.template.usage.requested;
         let creation = |template: &OwnPodTemplate| RepairOp::CreateHold {
             pod: key.clone(),
-            manifest: template.hold(&key, &label, room, requested, rank.class),
-            priority: rank.priority,
+            manifest: template.hold(&key, &label, room, requested, class),
+            priority,
         };
         if self.cache.pod_named(&key).is_some_and(|pod| !is_as_large(pod, sized_like)) {
             self.keeper.reject(&key, SHRUNK);
@@ -178,11 +178,6 @@ impl Orders<'_> {
     }
 }
 
-struct Rank<'a> {
-    class: &'a str,
-    priority: i32,
-}
-
-fn rank_of(pod: &PodInfo) -> Rank<'_> {
-    Rank { class: &pod.template.priority_class, priority: pod.template.priority }
+fn rank_of(pod: &PodInfo) -> (&str, i32) {
+    (&pod.template.priority_class, pod.template.priority)
 }

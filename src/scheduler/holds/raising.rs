@@ -73,8 +73,10 @@ impl Scheduler {
             } else if hold.raise.is_none_or(is_due) {
                 let member = hold.latest_pod(&self.cache);
                 let node = view.nodes().find(&hold.room.node);
-                let is_raised =
-                    node.is_some_and(|node| can_raise(member, node, view, &self.rivals));
+                // A change needs a new pod, so let the present one get its node back first.
+                let can_try = hold.raise.is_none() || hold.kept_since.is_some() || hold.is_raised();
+                let node = node.filter(|_| can_try && !hold.is_displaced);
+                let is_raised = node.is_some_and(|it| can_raise(member, it, view, &self.rivals));
                 let pause = if hold.is_raised() && !is_raised { LOWERED_FOR } else { LOOK_PAUSE };
                 hold.raise = Some(Raise { is_raised, stands_until: now.plus(pause), changes });
             }
@@ -89,10 +91,10 @@ fn can_raise(member: &PodInfo, node: NodeIndex, view: &View<'_>, rivals: &Rivals
     let is_kept_out = |pod: &PodInfo| {
         pod.template.priority > priority
             && pod.unscheduled.is_some()
-            && demands.iter().any(|demand| demand.of(pod) > left(demand, node, view))
+            && demands.iter().any(|demand| demand.of(pod) > demand.spare(node, view))
     };
     priority < RAISED_PRIORITY
-        && demands.iter().all(|demand| left(demand, node, view) >= 0)
+        && demands.iter().all(|demand| demand.spare(node, view) >= 0)
         && !rivals.fitting_on(node, &demands, view).any(|rival| is_kept_out(&rival.pod))
         && has_other_node(member, node, &demands, view)
 }
@@ -106,10 +108,10 @@ fn has_other_node(
     view: &View<'_>,
 ) -> bool {
     let permille = |demand: &&Demand<'_>| {
-        i128::from(left(demand, own, view)) * 1000 / i128::from(demand.offer(own).max(1))
+        i128::from(demand.spare(own, view)) * 1000 / i128::from(demand.offer(own).max(1))
     };
     let Some(scarcest) = demands.iter().min_by_key(permille) else { return false };
-    let left_beside_member = left(scarcest, own, view);
+    let left_beside_member = scarcest.spare(own, view);
 
     let table = view.nodes();
     let affinity = RequiredNodeAffinity::of(&member.spec);
@@ -124,14 +126,8 @@ fn has_other_node(
     // Compare free resources first: that rules out most nodes without looking up nominations.
     let others = table.present().iter().filter(|node| *node != own);
     others.filter(|node| scarcest.left(*node) > left_beside_member).any(|node| {
-        demands.iter().all(|demand| left(demand, node, view) >= demand.request)
-            && left(scarcest, node, view) > left_beside_member
+        demands.iter().all(|demand| demand.spare(node, view) >= demand.request)
+            && scarcest.spare(node, view) > left_beside_member
             && takes_same_pods(node)
     })
-}
-
-/// How much of a resource is free on a node, after subtracting its pods and its nominated pods.
-fn left(demand: &Demand<'_>, node: NodeIndex, view: &View<'_>) -> i64 {
-    let expected = view.snapshot().nominated_for(view.nodes().name(node));
-    expected.map(|pod| demand.of(pod)).fold(demand.left(node), i64::saturating_sub)
 }

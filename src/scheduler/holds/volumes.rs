@@ -65,16 +65,17 @@ impl Scheduler {
     }
 }
 
-/// Whether a pod has or is getting a volume, and none that `node` cannot use. A deleted node
-/// counts, because its kubelet can register it again.
+/// Whether a pod has or is getting a volume at `node`. A deleted node counts, and so does the one
+/// that a claim has selected: a kubelet registers again without the labels of its CSI driver.
 pub(super) fn has_volume_on(pod: &PodInfo, node: &Str, view: &View<'_>) -> bool {
-    let mut claims = view.snapshot().volumes.claims_of(pod).flatten();
-    let has_volume = claims
+    let claims = || view.snapshot().volumes.claims_of(pod).flatten();
+    let is_selected = claims().any(|claim| claim.selected_node.as_ref() == Some(node));
+    let has_volume = claims()
         .any(|claim| !claim.volume.is_empty() || !view.volumes().set_aside_for(claim).is_empty());
     let index = view.snapshot().node(node).and(view.nodes().find(node));
     let reaching = || reaching_claims_of(pod, view.nodes().present().clone(), view);
     selected_node(pod, view).map_or(has_volume, |selected| selected == node)
-        && index.is_none_or(|index| reaching().contains(index))
+        && index.is_none_or(|index| is_selected || reaching().contains(index))
 }
 
 /// The node for which a pod's volume is ordered. If the volume exists and the pod has never run,

@@ -1,11 +1,11 @@
 //! The hold at a new volume follows from the claims, whatever else has happened to the member.
 
 use super::rivals::{app, rival, waiting_for_volume};
-use super::{HOLDS, SECOND, holds, with_disk};
+use super::{HOLDS, SECOND, holds, is_creation, with_disk};
 use crate::api::hold::HELD_BECAUSE;
 use crate::model::{CORDONED, PodKey};
 use crate::placement::{HOST, ZONE};
-use crate::scheduler::{Event, Op, Outcome, Reply};
+use crate::scheduler::{Audit, Event, Kind, Op, Outcome, Reply};
 use crate::sim::tests::site::{MINUTE, Site, host, web};
 use crate::testing::PodBuilder;
 use crate::testing::storage::{claim, volume};
@@ -253,4 +253,64 @@ fn a_claim_holds_no_node_that_its_pod_may_not_use() {
         site.pass(MINUTE);
         assert_eq!(holds(&site), [""; 0]);
     }
+}
+
+#[test]
+fn a_preempted_member_does_not_take_the_hold_at_the_new_volume_of_its_preemptor() {
+    let mut site = Site::with_one_node("3");
+    site.add_volume(1, &["a"]);
+    site.set(with_disk(1).on("a1"));
+    site.pass(SECOND);
+    site.delete("db-1");
+    site.set(with_disk(0).priority(10));
+    site.pass_selecting(2);
+    site.taint("a1");
+    site.deliver_zonal();
+    site.pass(5 * SECOND);
+    assert_eq!(holds(&site), ["db-0 a1 Volume", "db-1  Restart"]);
+}
+
+#[test]
+fn the_selected_node_stays_held_while_it_lacks_the_label_by_which_it_reaches_the_volume() {
+    let mut site = waiting_for_volume(|_| false);
+    site.set(app("batch", "2"));
+    site.add_node(host("a1", "3").with(|node| node.metadata.labels = Default::default()));
+    site.deliver_zonal();
+    site.pass(MINUTE);
+    site.add_node(host("a1", "3"));
+    site.pass(15 * SECOND);
+    assert_eq!((site.shown_on("default", "db-0"), site.shown_on("web", "batch")), ("a1", ""));
+}
+
+#[test]
+fn a_hold_gets_its_node_back_with_one_call() {
+    let mut site = waiting_for_volume(|_| false);
+    site.add_node(host("b1", "2"));
+    site.set(rival("important", "2").priority(100).on("a1"));
+    site.deliver_zonal();
+    site.pass(MINUTE);
+    site.loses = is_creation;
+    site.set(rival("important", "2").priority(100).on("a1").terminating());
+    site.pass(SECOND);
+    assert_eq!(site.held_nodes(), ["a1"]);
+}
+
+#[test]
+fn an_audit_does_not_undo_a_write_that_its_list_is_too_old_to_show() {
+    let mut site = Site::with_one_node("3");
+    let Event::Object(listed) = Event::upsert(claim("data-0").class("disks").version("1").build())
+    else {
+        unreachable!()
+    };
+    site.see(Event::Object(listed.clone()));
+    site.set(with_disk(0));
+    site.pass(SECOND);
+    site.answer(Reply::new(site.lost[0].id, Outcome::Applied(Some("2".into()))));
+
+    let unreadable = ["data-1", "data-2"].map(|name| PodKey::new("default", name)).into();
+    for audit in [Audit::Begin, Audit::Page { items: vec![listed], unreadable }, Audit::End] {
+        site.see(Event::Audit { kind: Kind::PersistentVolumeClaim, audit });
+    }
+    let audits = site.scheduler.audits();
+    assert_eq!((audits.completed, &audits.last), (1, &None));
 }
