@@ -49,9 +49,14 @@ impl Scheduler {
             Applied::Claim(claim) => self.note_claim_of_rivals(&claim.new.key, now),
             Applied::Node { old: Some(old), new: None } => self.retry_nominated(&old.name),
             Applied::Node { old, new: Some(new) }
-                if old.as_ref().is_none_or(|old| old.labels != new.labels) =>
+                if old.as_ref().is_none_or(|old| {
+                    old.labels != new.labels
+                        || old.taints != new.taints
+                        || old.allocatable != new.allocatable
+                        || old.unschedulable != new.unschedulable
+                }) =>
             {
-                self.note_joined_node(new);
+                self.note_closed_node(new);
             }
             _ => {}
         }
@@ -187,6 +192,7 @@ impl Scheduler {
                     Some(_) => self.rivals.note_own_binding(&pod, now),
                     None => self.recheck_unsecured(&pod.node_name, now),
                 }
+                self.clear_outranked_nominations(&pod, now);
             }
             // Most updates change only parts of the status that matter to no other pod.
             PodChange::Updated { old, new } if !new.concerns_others(&old) => {}

@@ -81,7 +81,8 @@ impl Scheduler {
                 // node can help, for example because a claim is missing.
                 let nowhere = NodeSet::default();
                 let is_hopeless = help.waits || diagnosis.rejected.is_some();
-                self.hold_for_start(pod, framework, is_hopeless.then_some(&nowhere), now);
+                let nodes = is_hopeless.then_some(&nowhere);
+                rejectors.extend(self.hold_for_start(pod, framework, nodes, now));
                 self.put_off(pod, help.is_early, rejectors, now);
                 help.retry_at.into_iter().for_each(|at| self.queue.retry_at(&pod.uid, at));
             }
@@ -283,7 +284,7 @@ impl Scheduler {
         let mut victims = found.victims.clone();
         victims.retain(|victim| !victim.terminating);
         if !victims.is_empty() {
-            self.clear_lower_nominations(pod, &node, now);
+            self.clear_lower_nominations(pod, &node, |_, _| true, now);
         }
         self.cache.nominate(&pod.uid, &node);
         self.hold_for_preemption(pod, &node, now);
@@ -316,13 +317,34 @@ impl Scheduler {
         gives_way
     }
 
-    /// Clears the nominations for `node` of Quorate's pods of lower priority, and retries them.
-    fn clear_lower_nominations(&mut self, pod: &PodInfo, node: &Str, now: Instant) {
+    /// Clears the nominations whose room a newly bound pod of a higher priority has taken. They and
+    /// their holds would block the rest of the node until the next attempt, which can be far away.
+    pub(super) fn clear_outranked_nominations(&mut self, pod: &PodInfo, now: Instant) {
+        let is_hopeless = |this: &Self, other: &PodInfo| {
+            let view = this.cache.snapshot.view();
+            let framework = this.frameworks.get(&other.template.scheduler_name);
+            let found = framework.zip(view.nodes().find(&pod.node_name));
+            found.is_some_and(|(it, node)| !it.fits_after_evictions(other, &view, node))
+        };
+        if self.synced && self.binder.calls.may_write(now) {
+            self.clear_lower_nominations(pod, &pod.node_name, is_hopeless, now);
+        }
+    }
+
+    /// Clears the nominations for `node` of those of Quorate's pods that have a lower priority and
+    /// that `must_go` selects. Retries these pods.
+    fn clear_lower_nominations(
+        &mut self,
+        pod: &PodInfo,
+        node: &Str,
+        must_go: impl Fn(&Self, &PodInfo) -> bool,
+        now: Instant,
+    ) {
         let nominated = self.cache.snapshot.nominated_for(node);
         let lower = nominated.filter(|other| {
             other.template.priority < pod.template.priority && self.queue.get(&other.uid).is_some()
         });
-        let lower: Vec<Arc<PodInfo>> = lower.cloned().collect();
+        let lower: Vec<Arc<PodInfo>> = lower.filter(|it| must_go(self, it)).cloned().collect();
         for other in lower {
             self.evictions.cancel(&other.uid);
             self.take_back_nomination(&other, node, now);

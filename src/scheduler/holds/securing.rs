@@ -185,16 +185,17 @@ impl Scheduler {
             None => return Some(Stage::InLine(self.holds.line.join(&binding.pod))),
         };
 
-        // If a new volume is needed, the wait starts now even for an old hold: room has only just
-        // become free, and another scheduler might be binding pods to the part that is not held.
-        let starts_now = earlier.is_none() && !binding.claims.is_empty();
+        // Before a new volume, and on a node that has only now opened for the member, even an old
+        // hold does not shorten the wait: another scheduler may be filling the rest of the node.
+        let has_waited = hold.room.properties().must_fit && binding.pod.unscheduled.is_some();
+        let starts_now = earlier.is_none() && (has_waited || !binding.claims.is_empty());
         let since = hold.kept_since.max(earlier.map(|wait| wait.since));
         let since = since.filter(|_| !starts_now).unwrap_or(now);
         let first = Arrivals { since, until: since.plus(self.arrives_within(now)) };
         let mut wait = earlier.filter(|wait| wait.since == since).unwrap_or(first);
         if earlier.is_none() || wait.end() <= now {
             let rivals = self.rivals_of(&binding.pod, &binding.node);
-            if wait.end() <= now && rivals.iter().any(|rival| wait.expects(rival, now)) {
+            if wait.end() <= now && rivals.iter().any(|it| wait.expects(it, &binding.pod, now)) {
                 wait.until = now.plus(ARRIVES_WITHIN);
             }
             if rivals.is_empty() || (wait.end() <= now && self.has_seen(uid, wait)) {
@@ -284,12 +285,13 @@ impl Scheduler {
 }
 
 impl Arrivals {
-    /// Whether kube-scheduler may still bind `rival` without having seen the hold: it appeared
-    /// before this wait began and less than `BACKLOG_MAX` ago, and is not marked unschedulable.
-    fn expects(&self, rival: &Rival, now: Instant) -> bool {
+    /// Whether kube-scheduler may still bind `rival` despite the hold for `pod`: it outranks that
+    /// pod or came before this wait, is younger than `BACKLOG_MAX`, and is not unschedulable.
+    fn expects(&self, rival: &Rival, pod: &PodInfo, now: Instant) -> bool {
+        let outranks = rival.pod.template.priority > pod.template.priority;
         is_default_scheduler(&rival.pod.template.scheduler_name)
             && rival.pod.unscheduled.is_none()
-            && rival.first_seen <= self.since
+            && (outranks || rival.first_seen <= self.since)
             && now < rival.first_seen.plus(BACKLOG_MAX)
     }
 

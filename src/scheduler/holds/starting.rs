@@ -3,13 +3,14 @@
 //! Once a node accepts pods, kube-scheduler fills it with pending pods within milliseconds. A hold
 //! that begins then comes too late, and the member loses a node that may have been added for it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::api::PodSpec;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::framework::choice::best;
 use crate::framework::{Framework, Keep};
-use crate::model::{Instant, Str, Toleration};
+use crate::model::{Instant, Str, Taint, Toleration};
 use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::has_volume;
@@ -21,22 +22,17 @@ use crate::waiting::{is_about_to_open, may_have_run, without_new_claims};
 impl Scheduler {
     /// Holds room for a pending member on the best node that will soon accept pods. `safer` limits
     /// the choice to the nodes that the member waits for, and is None if the member fits nowhere.
+    /// Returns the plugins that would refuse it on such nodes, whose events can bring it a hold.
     pub(in crate::scheduler) fn hold_for_start(
         &mut self,
         pod: &Arc<PodInfo>,
         framework: &Framework,
         safer: Option<&NodeSet>,
         now: Instant,
-    ) {
-        let held = self.held_start(pod).cloned();
-        let may_hold = held.is_some() || self.may_hold_start(pod);
-        let node = may_hold.then(|| self.starting_node(pod, framework, safer, held.as_ref()));
-        let node = node.flatten();
-        if node == held {
-            return;
-        }
-
-        if let Some(node) = held {
+    ) -> BTreeSet<Str> {
+        let mut rejectors = BTreeSet::new();
+        let node = self.starting_node(pod, framework, safer, &mut rejectors);
+        if let Some(node) = self.held_start(pod).filter(|it| Some(*it) != node.as_ref()).cloned() {
             self.give_up_hold(&(pod.key.clone(), node), now);
         }
         // Replace only a hold left by a failed binding or preemption: such a hold would end anyway.
@@ -46,20 +42,19 @@ impl Scheduler {
             self.keep_room(HeldRoom::for_pending(&pod.key, &node, Purpose::Start), pod, now);
             self.count_holds();
         }
+        rejectors
     }
 
-    /// Retries pending members if `node` is new and takes no pods yet. No filter would retry them.
-    pub(in crate::scheduler) fn note_joined_node(&mut self, node: &NodeInfo) {
-        let is_closed = node.is_not_ready() || node.taints.iter().any(|taint| taint.is_passing());
-        if !is_closed || !self.cache.snapshot.is_new_node(&node.name) {
+    /// Retries pending members if a changed `node` takes no pods yet. No filter would retry them.
+    pub(in crate::scheduler) fn note_closed_node(&mut self, node: &NodeInfo) {
+        if !(node.is_not_ready() || node.unschedulable || node.taints.iter().any(Taint::is_passing))
+        {
             return;
         }
         let refused = self.pending.phases().filter(|(_, phase)| phase.is_refused());
         let pods = refused.filter_map(|(uid, _)| self.cache.pod(uid));
-        let members = pods.filter(|pod| self.may_hold_start(pod)).map(|pod| pod.uid.clone());
-        for uid in members.collect::<Vec<_>>() {
-            self.queue.retry(&uid);
-        }
+        let members: Vec<_> = pods.filter(|pod| self.may_hold_start(pod)).collect();
+        members.iter().for_each(|pod| self.queue.retry(&pod.uid));
     }
 
     /// Puts a member first in the queue once its held node takes pods, or is no longer expected to.
@@ -107,14 +102,18 @@ impl Scheduler {
             && self.holds.has_slot(&pod.key.namespace)
     }
 
-    /// The best node for `pod` among those about to take pods. `held` wins among equally safe ones.
+    /// The best node for `pod` among those about to take pods. The held one wins if as safe.
     fn starting_node(
         &self,
         pod: &PodInfo,
         framework: &Framework,
         safer: Option<&NodeSet>,
-        held: Option<&Str>,
+        rejectors: &mut BTreeSet<Str>,
     ) -> Option<Str> {
+        let held = self.held_start(pod);
+        if (held.is_none() && !self.may_hold_start(pod)) || self.has_nominated_room(pod) {
+            return None;
+        }
         let view = &self.cache.snapshot.view();
         let drivers = Drivers::of(pod, view);
         // A member that has run considers only new nodes. Its restart hold covers its old node.
@@ -124,15 +123,17 @@ impl Scheduler {
             .filter(|node| !has_old_node || view.snapshot().is_new_node(view.nodes().name(*node)));
         let mut nodes: NodeSet =
             nodes.filter(|node| is_about_to_open(*node, pod, &drivers, view)).collect();
-        if nodes.is_empty() || self.has_nominated_room(pod) {
+        if nodes.is_empty() {
             return None;
         }
         nodes.intersect_with(&soon_usable_nodes(pod, view));
-        let nodes = nodes.iter().filter(|node| self.leaves_room_for_daemons(pod, *node, view));
 
         let tolerations = vec![Toleration { operator: "Exists".into(), ..Toleration::default() }];
         let spec = Arc::new(PodSpec { tolerations, ..PodSpec::clone(&pod.spec) });
         let tolerant = &PodInfo { spec, ..pod.clone() };
+        let diagnosis = framework.diagnose(tolerant, view, &nodes);
+        rejectors.extend(diagnosis.iter().flat_map(|it| it.unschedulable_plugins()));
+        let nodes = nodes.iter().filter(|node| self.leaves_room_for_daemons(pod, *node, view));
         // Check storage capacity, unless the node is starting or down and might report more later.
         let nodes = nodes.filter(|node| {
             let info = view.nodes().info(*node);

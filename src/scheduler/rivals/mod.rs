@@ -55,7 +55,7 @@ impl Rivals {
     }
 
     /// Other schedulers' pending pods that could take the room of `pod`, which the snapshot already
-    /// has on `node`. Returns no pods if `node` has room for all of them together with `pod`.
+    /// has on `node`. Returns no pods if all of them fit there, beside `pod` and all held room.
     pub(super) fn contesting(
         &self,
         pod: &PodInfo,
@@ -69,7 +69,7 @@ impl Rivals {
         let rivals: Vec<&Rival> = self.fitting_on(node, &demands, view).collect();
         let runs_out = |demand: &Demand<'_>| {
             let wanted = rivals.iter().map(|rival| demand.of(&rival.pod));
-            wanted.fold(0, i64::saturating_add) > demand.left(node)
+            wanted.fold(0, i64::saturating_add) > demand.spare(node, view)
         };
         if demands.iter().any(runs_out) { rivals } else { Vec::new() }
     }

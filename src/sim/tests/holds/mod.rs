@@ -1,5 +1,6 @@
 //! Room that Quorate makes or a member leaves is kept from kube-scheduler's pending pods.
 
+mod arrivals;
 mod bystanders;
 mod leaving;
 mod new_volumes;

@@ -128,8 +128,9 @@ fn a_hold_that_ends_before_its_pod_appears_is_not_taken_for_that_of_another_lead
 
     let creation = site.lost.remove(0);
     site.calls.clear();
-    // A call that was repeated can land twice.
+    // A call that was repeated can land twice, and a watch can show it late.
     for _ in 0..2 {
+        site.pass(MINUTE);
         site.carry_out(&creation);
         site.pass(SECOND);
         assert_eq!(holds(&site), ["db-0 d1 Start"]);
@@ -234,4 +235,25 @@ fn a_cordoned_node_is_held_only_if_it_has_storage_for_the_member() {
         site.pass(SECOND);
         assert_eq!(holds(&site).len(), expected, "{free}");
     }
+}
+
+#[test]
+fn a_member_holds_a_cordoned_node_as_soon_as_nothing_else_keeps_it_away() {
+    let check = |case: &str, block: fn(&mut Site), free: fn(&mut Site)| {
+        let mut site = Site::with_one_node("0");
+        site.close("a1", CORDONED, 0);
+        block(&mut site);
+        site.set(with_disk(0));
+        site.pass(MINUTE);
+        assert_eq!(holds(&site), [""; 0], "{case}");
+        free(&mut site);
+        site.pass(SECOND);
+        assert_eq!(holds(&site), ["db-0 a1 Start"], "{case}");
+    };
+    check("full", |site| site.set(rival("large", "8").on("a1")), |site| site.delete("large"));
+    let taint = |site: &mut Site| {
+        let node = host("a1", "8").taint("maintenance", "", "NoSchedule");
+        site.add_node(node.with(|node| node.spec.unschedulable = true));
+    };
+    check("tainted", taint, |site| site.close("a1", CORDONED, 0));
 }
