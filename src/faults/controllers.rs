@@ -259,6 +259,7 @@ impl World<'_> {
             let nodes: Vec<&Str> =
                 nodes.filter(|node| scene.refuses(&pod, node).is_none()).collect();
             if let Some(node) = self.dice.workloads.pick(&nodes).map(|node| Str::clone(node)) {
+                self.rival.assumed.insert(pod.metadata.uid.clone(), node.clone());
                 self.bind_by_other(&pod.key(), &node);
             }
         }

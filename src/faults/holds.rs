@@ -39,7 +39,7 @@ impl World<'_> {
     /// of the refusal.
     pub(super) fn refuse_hold(&mut self, op: &RepairOp) -> u16 {
         if let Some(Ok(hold)) = new_pod(op) {
-            self.checker.note_denied_hold(hold);
+            self.checker.note_denied_hold(&hold);
         }
         DENIED
     }

@@ -65,6 +65,18 @@ fn three_hosts(disk: Disk, change: impl FnOnce(&mut Workloads)) -> RunPlan {
     plan
 }
 
+/// More pods of kube-scheduler than the three hosts have room for.
+fn backlog() -> StatelessApp {
+    let template = pod("web").namespace("web").scheduler_name(FOREIGN).owner("ReplicaSet", "web");
+    StatelessApp {
+        name: "web".into(),
+        max_unavailable: None,
+        template: template.requests(&[("cpu", "1")]).phase("Pending").build(),
+        nodes: Vec::new(),
+        backlog: 10,
+    }
+}
+
 /// Starts a run in which all members are ready after one second, and passes it to `script`.
 fn play<T>(plan: RunPlan, script: impl FnOnce(&mut World<'_>) -> T) -> T {
     let registry = registry();
@@ -163,16 +175,7 @@ fn a_member_that_shares_a_host_beside_a_free_one_breaks_a_promise() {
 #[test]
 fn a_pod_that_takes_the_room_of_a_member_that_stops_slowly_breaks_a_promise() {
     let run = || {
-        let template =
-            pod("web").namespace("web").scheduler_name(FOREIGN).owner("ReplicaSet", "web");
-        let app = StatelessApp {
-            name: "web".into(),
-            max_unavailable: None,
-            template: template.requests(&[("cpu", "1")]).phase("Pending").build(),
-            nodes: Vec::new(),
-            backlog: 10,
-        };
-        let mut plan = three_hosts(Disk::Local, |all| all.stateless.push(app));
+        let mut plan = three_hosts(Disk::Local, |all| all.stateless.push(backlog()));
         plan.strain = Some(Strain::SlowStops);
         play(plan, |world| {
             world.control(ControllerAct::Reconcile("web".into()));
@@ -307,4 +310,41 @@ fn a_process_that_stops_slowly_breaks_a_promise_when_it_ends() {
     };
     check(15, None);
     check(16, Some("L5"));
+}
+
+#[test]
+fn kube_scheduler_remembers_each_pod_that_it_has_bound() {
+    play(three_hosts(Disk::Local, |all| all.stateless.push(backlog())), |world| {
+        world.control(ControllerAct::Reconcile("web".into()));
+        // Its picture may be as old as this pod, and so older than the bindings that fill the nodes.
+        let late = pod("late").uid("late").scheduler_name(FOREIGN).requests(&[("cpu", "1")]);
+        world.create(late.build());
+        world.control(ControllerAct::SchedulePending);
+        (0..20).for_each(|_| world.rival_binds(&key("late"), None));
+        world.run_until(at(10)).unwrap();
+        assert_eq!(node_of(world, "late"), "");
+    });
+}
+
+#[test]
+fn a_flaw_that_has_ended_between_two_renewals_counts_anew() {
+    for (has_ended, expected) in [(true, None), (false, Some("S23"))] {
+        let mut plan = three_hosts(Disk::Local, |_| {});
+        plan.strain = Some(Strain::SlowStops);
+        play(plan, |world| {
+            world.mark_deleted(&key("db-2"));
+            world.run_until(at(3)).unwrap();
+            let hold = world.history.pods.keys().find(|key| is_hold(key)).unwrap().clone();
+            let renewal = Op::Repair(RepairOp::RenewHold { pod: hold, uid: Str::default() });
+            pretend(world, renewal.clone(), at(3));
+            if has_ended {
+                world.create(pod("rival").uid("rival").scheduler_name(FOREIGN).build());
+                world.run_until(at(5)).unwrap();
+                world.remove(Kind::Pod, &key("rival"));
+            }
+            world.run_until(at(8)).unwrap();
+            pretend(world, renewal, at(8));
+            assert_eq!(broken(world), expected);
+        });
+    }
 }

@@ -56,13 +56,15 @@ impl Checker {
         let has_room = |pod: &&api::Pod| {
             let mut placed = self.placed(process, &pod.metadata.uid, mirror, history);
             // The process may still reserve room on this node for a member that is moving away from
-            // it, or for a member whose hold was denied. Add these members as doubtful
+            // it, or for a member whose hold it does not see. Add these members as doubtful
             // pods, which the process is free to count on the node or not.
             let moves = history.moves.values().filter(|plan| plan.status.phase.is_active());
             let moving = moves.filter(|plan| plan.spec.from == *node);
             let members = moving.filter_map(|plan| mirror.pods.get(&plan.pod()));
             let away = members.filter(|member| member.spec.node_name != *node);
-            let away = away.map(|pod| &**pod).chain(self.preemption.kept_from(process, node, pod));
+            let mut held = self.preemption.kept_from(process, node, pod);
+            held.retain(|hold| placed.iter().all(|it| it.pod.metadata.name != hold.metadata.name));
+            let away = away.map(|pod| &**pod).chain(held);
             placed.extend(away.map(|pod| PodOnNode { pod, node, doubtful: true }));
             Scene { nodes: &mirror.nodes, placed }.surely_takes(pod, node)
         };

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::Checker;
-use crate::api::hold::{HELD_NODE, HeldRoom};
+use crate::api::hold::{HELD_NODE, HeldRoom, Purpose};
 use crate::api::{Object as _, Pod};
 use crate::cache::{Cache, PodState};
 use crate::faults::history::{History, StoredObject, StoredWrite};
@@ -27,8 +27,10 @@ pub struct PreemptionRecord {
     nominated: BTreeSet<(usize, Str)>,
     /// When the first victim of each round of preemption was deleted.
     rounds: BTreeMap<(usize, Str), Vec<Instant>>,
-    /// The holds that the API server has denied, by member and node. The member may have no pod.
-    denied: BTreeMap<(PodKey, Str), Pod>,
+    /// The holds that a process has asked for, by member and node. The member may have no pod.
+    asked: BTreeMap<(PodKey, Str), Pod>,
+    /// Those that the API server has denied.
+    denied: BTreeSet<(PodKey, Str)>,
     /// For each process, the pods for which it keeps room, with their nodes. The two lists are from
     /// before and after its last turn.
     promised: BTreeMap<usize, [Vec<(PodKey, Str)>; 2]>,
@@ -45,13 +47,13 @@ impl PreemptionRecord {
     }
 
     pub(super) fn is_denied(&self, member: &PodKey, node: &Str) -> bool {
-        self.denied.contains_key(&(member.clone(), node.clone()))
+        self.denied.contains(&(member.clone(), node.clone()))
     }
 
-    /// The holds on `node` whose room the process still keeps from `pod`, although the API server
-    /// has denied them.
+    /// The holds on `node` whose room the process keeps from `pod`. It does so before the watch
+    /// shows them, and also if the API server has denied them.
     pub(super) fn kept_from(&self, process: usize, node: &Str, pod: &Pod) -> Vec<&Pod> {
-        let kept = self.denied.iter().filter(|(place, hold)| {
+        let kept = self.asked.iter().filter(|(place, hold)| {
             place.1 == *node
                 && place.0 != pod.key()
                 && hold.priority() >= pod.priority()
@@ -100,13 +102,22 @@ impl Checker {
         self.forget_mended_flaws(process);
     }
 
+    /// Records that a process asks for a hold.
+    pub(super) fn note_hold(&mut self, hold: Pod) {
+        let Some(room) = HeldRoom::of(&hold) else { return };
+        self.restarts.note_hold(&room);
+        if room.purpose != Purpose::Overlap {
+            self.preemption.asked.insert((room.member, room.node), hold);
+        }
+    }
+
     /// Records that the API server has denied a hold. Quorate still keeps its own pods out of
     /// that room.
-    pub(in crate::faults) fn note_denied_hold(&mut self, hold: Pod) {
-        let Some(room) = HeldRoom::of(&hold) else { return };
+    pub(in crate::faults) fn note_denied_hold(&mut self, hold: &Pod) {
+        let Some(room) = HeldRoom::of(hold) else { return };
         self.restarts.note_refused_hold(&room.member);
         self.orders.note_refused_hold(room.member.clone());
-        self.preemption.denied.insert((room.member, room.node), hold);
+        self.preemption.denied.insert((room.member, room.node));
     }
 
     /// Returns the nodes on which a process may be reserving room, each paired with the pod that
@@ -175,12 +186,12 @@ mod tests {
     use crate::testing::pod;
 
     #[test]
-    fn a_denied_hold_counts_while_its_process_keeps_the_room_even_before_the_member_has_a_pod() {
+    fn an_unseen_hold_counts_while_its_process_keeps_the_room_even_before_the_member_has_a_pod() {
         let room = [(HELD_FOR, "default/db-0"), (HELD_NODE, "n1"), (HELD_BECAUSE, "Restart")];
         let mut hold = pod("hold").build();
         hold.metadata.annotations.extend(room.map(|(key, value)| (key.into(), value.into())));
         let mut checker = Checker::default();
-        checker.note_denied_hold(hold);
+        checker.note_hold(hold);
         let mut record = checker.preemption;
 
         let preemptor = pod("urgent").uid("urgent").build();

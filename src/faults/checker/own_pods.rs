@@ -69,13 +69,13 @@ impl Checker {
         self.own_pods.renewals.retain(|(other, _), _| *other != process);
     }
 
-    /// Starts the time of a hold without a member again if a pod has come or gone down, which can
-    /// happen between two renewals.
+    /// Forgets a flaw that has ended. A member or a competitor can come and go between two
+    /// renewals, and the second renewal then meets a new flaw.
     pub(super) fn forget_mended_flaws(&mut self, process: usize) {
         let Some(mirror) = self.mirrors.get(&process) else { return };
         self.own_pods.renewals.retain(|(other, key), (flaw, ..)| {
             let current = || flaw_of(mirror.pods.get(key)?, mirror);
-            *other != process || *flaw != NO_MEMBER || current() == Some(NO_MEMBER)
+            *other != process || current() == Some(flaw)
         });
     }
 

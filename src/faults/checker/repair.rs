@@ -17,6 +17,7 @@ use crate::faults::scene::{Scene, is_node_ready, is_ready, is_up};
 use crate::faults::workloads::{DO_NOT_EVICT, TestedDatabase, Workloads};
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::{Op, RepairOp};
+use crate::sim::rules::new_pod;
 
 /// How many moves may start for one member after the faults have ended.
 const LATE_MOVES_MAX: u32 = 4;
@@ -73,7 +74,9 @@ impl Checker {
                 (object.pod(), self.repair.starts(mirror, object))
             }
             RepairOp::RenewHold { pod, .. } => return self.check_renewal(process, pod, now),
-            RepairOp::CreateHold { .. } => return self.restarts.note_hold(op),
+            RepairOp::CreateHold { .. } => {
+                return new_pod(op).into_iter().flatten().for_each(|hold| self.note_hold(hold));
+            }
             RepairOp::FenceEviction { .. } => return self.repair.counts.fences += 1,
             _ => return,
         };

@@ -17,8 +17,6 @@ use crate::faults::mirror::Mirror;
 use crate::faults::pods::{FOREIGN, OURS, is_hold};
 use crate::faults::scene::{PodOnNode, fits, holds, is_node_ready};
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::RepairOp;
-use crate::sim::rules::new_pod;
 
 /// How long the leader has to keep a competitor out. A watch lags by up to 2 s without any fault.
 const HELD_WITHIN: Duration = Duration::from_secs(3);
@@ -56,11 +54,8 @@ impl RestartRecord {
         self.0.remove(member);
     }
 
-    pub(super) fn note_hold(&mut self, op: &RepairOp) {
-        let room = new_pod(op).and_then(|hold| HeldRoom::of(&hold.ok()?));
-        if let Some(room) = room
-            && let Some(restart) = self.0.get_mut(&room.member)
-        {
+    pub(super) fn note_hold(&mut self, room: &HeldRoom) {
+        if let Some(restart) = self.0.get_mut(&room.member) {
             restart.is_asked |= room.node == *restart.node();
         }
     }
@@ -86,7 +81,7 @@ impl Checker {
             if old.is_some_and(|old| old.metadata.deletion_timestamp.is_some()) {
                 restart.witness = Some(process);
             }
-            if restart.witness != Some(process) {
+            if restart.witness.is_none() {
                 return true;
             }
             let placed = self.placed(process, &Str::default(), mirror, history);
@@ -99,6 +94,10 @@ impl Checker {
             let found = kept.collect::<Option<Vec<_>>>();
             let found = found.and_then(|kept| restart.find_competitors(mirror, &placed, &kept));
             let Some(found) = found else { return false };
+            // While the witness is paused, another leader can send the member elsewhere.
+            if restart.witness != Some(process) {
+                return true;
+            }
             restart.vacant_since = restart.vacant_since.or(old.is_none().then_some(now));
             restart.competitors.retain(|uid, _| found.contains(uid));
             for uid in found {
