@@ -12,7 +12,7 @@ mod manifest;
 mod shown;
 mod wanted;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -40,9 +40,9 @@ const RENEWS_BELOW_OPEN_CALLS: usize = 8;
 /// The least time between two renewals of any holds. Ten holds are still renewed on time, and
 /// thousands cost the API server no more than those ten.
 const RENEWAL_PAUSE: Duration = Duration::from_millis(500);
-/// When a created pod appears at the latest: the API server gives up a call after a minute, and the
-/// watch may lag for 90 s before the cache counts as stale.
-const CREATED_WITHIN: Duration = Duration::from_secs(150);
+/// How many creations are remembered: as many as there can be holds. A time limit would not do,
+/// because a watch can lag and a process can be frozen for any time.
+const CREATED_MAX: usize = 4096;
 /// How long the duration of a slow call is remembered. Equals the API server's timeout for calls.
 const LATENCY_COUNTS_FOR: Duration = Duration::from_secs(60);
 const LABEL_LENGTH_MAX: usize = 63;
@@ -56,9 +56,9 @@ pub(super) struct Keeper {
     hold_labels: Vec<Str>,
     wanted: BTreeMap<PodKey, WantedPod>,
     shown: BTreeMap<PodKey, ShownPod>,
-    /// The hold pods that this process has recently created, with the time of the last call. If a
-    /// call lands after its hold has ended, the pod must not be mistaken for an earlier leader's.
-    created: BTreeMap<PodKey, Instant>,
+    /// The hold pods that this process has last created, the newest first. If a call lands
+    /// after its hold has ended, the pod must not be mistaken for an earlier leader's.
+    created: VecDeque<PodKey>,
     open: BTreeMap<EffectId, Call>,
     next_renewal: Instant,
     /// How long the slowest recent call took, and when it ended.
@@ -128,7 +128,7 @@ impl Keeper {
                         self.newest_anchor = (created, api::requests::requests(pod));
                     }
                     let mut shown = ShownPod::new(kind, pod, known);
-                    shown.is_adopted |= self.created.contains_key(&key);
+                    shown.is_adopted = shown.is_adopted || self.created.contains(&key);
                     self.shown.insert(key, shown);
                     return Some(kind);
                 }
@@ -226,7 +226,7 @@ impl Keeper {
         calls: &mut OpenCalls,
         now: Instant,
     ) -> Option<Instant> {
-        self.created.retain(|_, sent| now < sent.plus(CREATED_WITHIN));
+        self.created.truncate(CREATED_MAX);
         let mut times = Vec::new();
         let mut renewal: Option<(Instant, PodKey)> = None;
         for (key, pod) in &mut self.wanted {
@@ -246,7 +246,7 @@ impl Keeper {
                         self.open
                             .insert(calls.send_for_own_pod(pod.take(step, shown, now), now), call);
                         if step == Step::Create && pod.order.kind == OwnPodKind::Hold {
-                            self.created.insert(key.clone(), now);
+                            self.created.push_front(key.clone());
                         }
                     }
                 }

@@ -130,7 +130,7 @@ fn a_hold_that_ends_before_its_pod_appears_is_not_taken_for_that_of_another_lead
     site.calls.clear();
     // A call that was repeated can land twice, and a watch can show it late.
     for _ in 0..2 {
-        site.pass(MINUTE);
+        site.pass(3 * MINUTE);
         site.carry_out(&creation);
         site.pass(SECOND);
         assert_eq!(holds(&site), ["db-0 d1 Start"]);
