@@ -233,6 +233,11 @@ impl Scheduler {
         let wakes = may_write.then(|| {
             self.continue_bindings(&mut load, now);
             self.continue_evictions(now);
+            // A member that is pending cancels the move of a sibling, and may need its room.
+            let has_pods = self.queue.lengths().active > 0;
+            if has_pods && self.synced && credit.binds > 0 && holds_pause.is_none() {
+                self.advance_moves(now);
+            }
             self.schedule_queued(&mut load, now);
             self.send_questions(credit, now);
             let own_pods = holds_pause.or_else(|| self.keep_own_pods(credit, now));

@@ -194,15 +194,22 @@ impl Scheduler {
             }
             self.review_placeholders(now);
         }
-        if !self.repair.as_ref()?.moves.is_idle(now) {
-            self.update_holds(now);
-            let Turn { context, moves, calls, .. } = self.turn(now)?;
-            moves.advance(&context, calls);
-            self.update_holds(now);
-        }
+        self.advance_moves(now);
 
         let Repair { moves, rounds, .. } = self.repair.as_ref()?;
         moves.due.into_iter().chain(rounds.due().filter(|_| is_free)).min()
+    }
+
+    /// Advances the moves in progress, and ends the holds of those that are over.
+    pub(super) fn advance_moves(&mut self, now: Instant) {
+        if self.repair.as_ref().is_none_or(|repair| repair.moves.is_idle(now)) {
+            return;
+        }
+        self.update_holds(now);
+        if let Some(Turn { context, moves, calls, .. }) = self.turn(now) {
+            moves.advance(&context, calls);
+        }
+        self.update_holds(now);
     }
 
     fn turn(&mut self, now: Instant) -> Option<Turn<'_>> {

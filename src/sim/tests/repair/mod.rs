@@ -451,3 +451,17 @@ fn a_move_creates_no_holds_while_its_namespace_is_being_deleted() {
     (0..5).for_each(|_| site.pass(MINUTE / 60));
     assert!(!site.calls.iter().any(super::holds::is_creation), "{:?}", site.calls);
 }
+
+#[test]
+fn a_member_whose_restart_cancels_a_move_gets_the_room_of_that_move() {
+    let mut site = usual();
+    site.dead = vec!["b1"];
+    let mut seconds = (0..120).map(|_| {
+        site.pass(MINUTE / 60);
+        site.phases()
+    });
+    assert!(seconds.any(|phases| !phases.is_empty()));
+    site.set(member(0).claim("data-0").uid("successor"));
+    site.pass(MINUTE / 60);
+    assert_eq!((&*site.node_of("db-0"), site.phases()), ("c1", vec![Cancelled]));
+}
