@@ -63,11 +63,13 @@ pub(in crate::scheduler) struct Arrivals {
 
 impl Scheduler {
     /// Whether a pod needs a hold before its binding begins. If holds are enabled, it does when it
-    /// gets a new volume, or when a pending pod of another scheduler could take its room.
+    /// or a pod beside it gets a new volume, or when a rival could take its room.
     pub(in crate::scheduler) fn must_secure(&self, pod: &PodInfo, decision: &Decision) -> bool {
+        let has_volume = |it: &Hold| it.volume_until.is_some() && it.room.node == decision.node;
+        let is_for_good = !decision.claims.is_empty() || self.holds.table.values().any(has_volume);
         self.holds.settings.is_some()
             && !planted(Bug::ClaimBeforeHold)
-            && (!decision.claims.is_empty() || !self.rivals_of(pod, &decision.node).is_empty())
+            && (is_for_good || !self.rivals_of(pod, &decision.node).is_empty())
     }
 
     /// Reuses the pod's hold on its chosen node, or puts the pod in line for a new hold.
@@ -235,7 +237,10 @@ impl Scheduler {
     fn is_settled(&self, hold: &Hold) -> bool {
         match hold.state {
             HoldState::Pending => false,
-            HoldState::Set { .. } => hold.kept_since.is_some(),
+            HoldState::Set { .. } => {
+                let is_early = hold.volume_until.is_some() && self.binds_unseen(&hold.room.node);
+                hold.kept_since.is_some() && !is_early
+            }
             // A refused hold with the raised priority is tried again with the member's priority.
             HoldState::Failed(_) if hold.is_raised() => false,
             HoldState::Failed(_) => !self.is_unwatched(hold),

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use self::bookings::Booking;
 use super::Scheduler;
+use super::pending::Phase;
 use crate::api::DEFAULT_SCHEDULER;
 use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::model::{Instant, PodKey, Str, Taint};
@@ -106,6 +107,22 @@ impl Rivals {
 }
 
 impl Scheduler {
+    /// Whether Quorate is binding a pod to this node without a hold. Other schedulers take its room
+    /// for free, so they could fill the node although they leave room for all holds. A binding that
+    /// hangs stops counting, or one tenant could keep others from their volumes.
+    pub(super) fn binds_unseen(&self, node: &Str) -> bool {
+        let view = self.cache.snapshot.view();
+        let mut pods = view.nodes().find(node).into_iter().flat_map(|node| view.pods_on(node));
+        pods.any(|pod| {
+            let is_recent =
+                |since: Instant| view.snapshot().time < self.time_of(since.plus(UNSEEN_FOR));
+            pod.node_name.is_empty()
+                && matches!(self.pending.phase(&pod.uid), Some(Phase::Binding))
+                && self.pending.records.get(&pod.uid).is_some_and(|it| is_recent(it.since))
+                && !self.holds.has(&pod.key, node)
+        })
+    }
+
     /// Tracks a pending pod if another scheduler could bind it now, and otherwise forgets the pod.
     pub(super) fn note_rival(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         // If Quorate replaces kube-scheduler, it ignores other schedulers, as kube-scheduler does.

@@ -1,6 +1,6 @@
 //! A hold does not keep out all of kube-scheduler's pods: some outrank it, and some fit beside it.
 
-use super::rivals::{rival, unschedulable};
+use super::rivals::{app, rival, unschedulable, waiting_for_volume};
 use super::{SECOND, holds, with_disk};
 use crate::model::CORDONED;
 use crate::scheduler::Op;
@@ -68,5 +68,34 @@ fn a_nomination_ends_when_a_higher_priority_has_taken_its_room() {
         site.set(rival("important", cpus).priority(100).on("a1"));
         site.pass(SECOND);
         assert_eq!(holds(&site), expected, "{cpus}");
+    }
+}
+
+#[test]
+fn kube_scheduler_sees_a_pod_that_is_being_bound_beside_a_new_volume() {
+    let mut site = waiting_for_volume(|_| false);
+    site.loses = |op| matches!(op, Op::Bind { .. });
+    site.set(rival("ours", "1").scheduler_name("quorate"));
+    site.pass(SECOND);
+    site.set(app("theirs", "1"));
+    site.pass(SECOND);
+    assert_eq!(site.shown_on("web", "theirs"), "");
+}
+
+#[test]
+fn a_volume_waits_briefly_for_a_binding_to_its_node_that_kube_scheduler_cannot_see() {
+    for (does_land, time) in [(true, SECOND / 10), (false, 9 * SECOND)] {
+        let mut site = Site::with_one_node("3");
+        site.loses = |op| matches!(op, Op::Bind { .. });
+        site.set(rival("ours", "1").scheduler_name("quorate").priority(1));
+        site.set(with_disk(0));
+        site.pass(SECOND);
+        assert_eq!(site.ordered_volumes(), [""; 0]);
+        if does_land {
+            let binding = site.lost.remove(0);
+            site.carry_out(&binding);
+        }
+        site.pass(time);
+        assert_eq!(site.ordered_volumes(), ["data-0 a1"], "{does_land}");
     }
 }

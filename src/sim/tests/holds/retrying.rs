@@ -31,7 +31,8 @@ fn a_member_keeps_its_hold_while_a_binding_in_doubt_takes_its_room() {
     site.set(rival("beside", "1").on("a1"));
     site.add_volume(0, &["a"]);
     site.pass(5 * SECOND);
-    assert_eq!((&*site.node_of("db-0"), holds(&site)), ("", vec!["db-0 a1 Volume".into()]));
+    assert_eq!(&*site.node_of("db-0"), "");
+    assert_eq!(holds(&site), ["db-0 a1 Volume", "small a1 Binding"]);
 }
 
 #[test]
