@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::act::ControllerAct;
-use super::checker::Wanted;
+use super::checker::{Wanted, unfinished_repair};
 use super::dice::Dice;
 use super::disks::ZONAL;
 use super::events::{Admission, CallFate, CallInFlight, Who};
@@ -345,6 +345,25 @@ fn a_flaw_that_has_ended_between_two_renewals_counts_anew() {
             world.run_until(at(8)).unwrap();
             pretend(world, renewal, at(8));
             assert_eq!(broken(world), expected);
+        });
+    }
+}
+
+#[test]
+fn no_repair_is_easy_while_a_member_that_stays_has_an_unknown_zone() {
+    for (has_labels, expected) in [(true, Some("L8")), (false, None)] {
+        let mut plan = three_hosts(Disk::Network, |_| {});
+        if has_labels {
+            plan.nodes[0] = new_node("node-0", "zone-0");
+            plan.nodes[1] = new_node("node-1", "zone-0");
+        }
+        plan.nodes[2] = new_node("node-2", "zone-1");
+        plan.nodes.push(new_node("node-3", "zone-2"));
+        let workloads = plan.workloads.clone().unwrap();
+        play(plan, |world| {
+            let found =
+                unfinished_repair(&workloads, &world.history, true, &mut Default::default());
+            assert_eq!(found.map(|broken| broken.invariant), expected);
         });
     }
 }

@@ -108,7 +108,8 @@ impl<'a> Search<'a> {
             let others: Vec<_> = others.filter_map(|pod| node_of(self.history, pod)).collect();
             let mut targets = self.history.nodes.values().map(|node| &**node).filter(|node| {
                 !others.contains(node)
-                    && node.metadata.labels.contains_key(ZONE)
+                    // A node without the label could be in the zone of any other.
+                    && others.iter().chain([node]).all(|it| it.metadata.labels.contains_key(ZONE))
                     && survives_any_zone(database, others.iter().copied().chain([*node]))
                     && self.history.stores().hopeless(member, node).is_none()
             });
