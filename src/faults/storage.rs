@@ -70,7 +70,12 @@ impl World<'_> {
                 Event::Object(ObjectChange::PersistentVolumeClaim(Change::Upsert(claim))) => {
                     StoredObject::Claim(Arc::new(*claim))
                 }
-                Event::Object(ObjectChange::PersistentVolume(Change::Upsert(volume))) => {
+                Event::Object(ObjectChange::PersistentVolume(Change::Upsert(mut volume))) => {
+                    // The API server records this time. It shows that an old claim has no data yet.
+                    let old = self.history.volumes.get(&volume.metadata.key());
+                    if old.is_some_and(|old| old.status.phase != volume.status.phase) {
+                        volume.status.last_phase_transition_time = self.timestamp();
+                    }
                     StoredObject::Volume(Arc::new(*volume))
                 }
                 Event::Object(ObjectChange::CsiStorageCapacity(Change::Upsert(room))) => {

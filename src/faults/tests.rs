@@ -367,3 +367,16 @@ fn no_repair_is_easy_while_a_member_that_stays_has_an_unknown_zone() {
         });
     }
 }
+
+#[test]
+fn a_new_volume_states_when_it_was_bound() {
+    let mut plan = three_hosts(Disk::Zonal, |all| all.databases[0].nodes.clear());
+    plan.nodes = vec![new_node("node-0", "zone-0")];
+    play(plan, |world| {
+        world.control(ControllerAct::CreateDatabase(0));
+        let created = world.timestamp();
+        world.run_until(at(60)).unwrap();
+        let volume = world.history.volumes.values().find(|it| it.status.phase == "Bound").unwrap();
+        assert!(volume.status.last_phase_transition_time >= created);
+    });
+}
