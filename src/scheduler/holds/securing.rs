@@ -187,10 +187,9 @@ impl Scheduler {
             None => return Some(Stage::InLine(self.holds.line.join(&binding.pod))),
         };
 
-        // Before a new volume, and on a node that has only now opened for the member, even an old
-        // hold does not shorten the wait: another scheduler may be filling the rest of the node.
-        let has_waited = hold.room.properties().must_fit && binding.pod.unscheduled.is_some();
-        let starts_now = earlier.is_none() && (has_waited || !binding.claims.is_empty());
+        // If a new volume is needed, the wait starts now even for an old hold: room has only just
+        // become free, and another scheduler might be binding pods to the part that is not held.
+        let starts_now = earlier.is_none() && !binding.claims.is_empty();
         let since = hold.kept_since.max(earlier.map(|wait| wait.since));
         let since = since.filter(|_| !starts_now).unwrap_or(now);
         let first = Arrivals { since, until: since.plus(self.arrives_within(now)) };

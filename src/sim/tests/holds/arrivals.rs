@@ -18,17 +18,16 @@ fn restarting() -> Site {
     site
 }
 
+/// If it waited for kube-scheduler's bindings, a higher priority would always get its room.
 #[test]
-fn a_member_whose_node_has_just_opened_lets_other_bindings_arrive() {
+fn a_member_returns_at_once_when_its_held_node_opens() {
     let mut site = restarting();
     site.close("a1", CORDONED, 0);
     site.set(with_disk(0));
     site.set(unschedulable(rival("important", "7").priority(100)));
     site.pass(MINUTE);
     site.add_node(host("a1", "8"));
-    site.pass(SECOND / 2);
-    assert_eq!(site.shown_on("default", "db-0"), "");
-    site.pass(SECOND);
+    site.pass(SECOND / 100);
     assert_eq!(site.shown_on("default", "db-0"), "a1");
 }
 
