@@ -132,6 +132,9 @@ def prepare(version: str, homepage: str, image: str) -> None:
     for page in (page for pattern in pages for page in ROOT.glob(pattern)):
         text = released(page.read_text(encoding="utf-8"), version, homepage, image)
         page.write_text(text, encoding="utf-8")
+    # The program prints the address of a page, which is too long for the line of its sentence.
+    address = rf"\n          {homepage}/blob/v{version}/\1"
+    edit("tests/screens/check.md", r"\s+\S*(docs/runbooks/)", address)
 
     print("Building the program, to record what later releases must keep.", file=sys.stderr)
     program = run("cargo", "build", "--locked", "--message-format=json-render-diagnostics")

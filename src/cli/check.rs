@@ -36,7 +36,7 @@ use crate::config::SCHEDULER_NAME;
 use crate::config::extenders::GUIDE;
 use crate::framework::Registry;
 use crate::groups::Catalogue;
-use crate::model::{PodKey, Str, all_of, minor_release};
+use crate::model::{ManualPage, PodKey, Str, all_of, minor_release};
 use crate::report::{AdvisedCheck, CheckState, advised_text};
 use crate::snapshot::Extenders;
 use crate::steps::{Command, Label, Step, sentence};
@@ -188,12 +188,12 @@ fn scheduler_names(unserved: &BTreeMap<Str, Vec<PodKey>>) -> AdvisedCheck {
 }
 
 fn start_scheduler() -> Step {
-    let other = "if pods must start now, follow docs/runbooks/QuorateNotScheduling.md";
+    let runbook = ManualPage("docs/runbooks/QuorateNotScheduling.md");
     let show = Command::kubectl("get pods --all-namespaces");
     let show = show.flag("--selector", "app.kubernetes.io/name=quorate");
     Step::inspect("repair the scheduler's pods. If there are none, install its Helm chart", show)
         .adding(Label::Risk, ["do not edit schedulerName now: that restarts healthy members"])
-        .adding(Label::Or, [other])
+        .adding(Label::Or, [format!("if pods must start now, follow {runbook}")])
 }
 
 fn add_extender() -> String {

@@ -1,8 +1,6 @@
 //! The text of `quorate --help`, which fits one screen.
 
-/// Empty until a release is prepared, because the address depends on where that is made.
-const HOMEPAGE: &str = env!("CARGO_PKG_REPOSITORY");
-const VERSION: &str = env!("CARGO_PKG_VERSION");
+use crate::model::ManualPage;
 
 type Group = (&'static str, &'static [(&'static str, &'static str)]);
 
@@ -57,8 +55,8 @@ pub(super) fn overview(command: &clap::Command, program: &str) -> String {
         .collect();
     text += &format!("\nOther commands: {}\n", others.join(", "));
     text += &format!("For the options of a command, run `{program} COMMAND --help`.\n");
-    if !HOMEPAGE.is_empty() {
-        text += &format!("Manual: {HOMEPAGE}/blob/v{VERSION}/README.md\n");
+    if let Some(address) = ManualPage("README.md").address() {
+        text += &format!("Manual: {address}\n");
     }
     text
 }

@@ -10,10 +10,10 @@ use serde_json::Value;
 
 use super::validation::{require, require_first};
 use super::{ConfigError, FieldPath, GoDuration, decode};
-use crate::model::{Str, is_extended_resource_name};
+use crate::model::{ManualPage, Str, is_extended_resource_name};
 
 /// Where commands send a user who needs an extender.
-pub(crate) const GUIDE: &str = "docs/reference/extenders.md";
+pub(crate) const GUIDE: ManualPage = ManualPage("docs/reference/extenders.md");
 
 /// As in kube-scheduler.
 const TIMEOUT_DEFAULT: Duration = Duration::from_secs(5);

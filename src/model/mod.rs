@@ -9,6 +9,7 @@ mod labels;
 mod listed;
 mod names;
 mod node_selector;
+mod page;
 mod place;
 mod plain;
 mod quantity;
@@ -34,6 +35,7 @@ pub use node_selector::{
     NODE_NAME_FIELD, NodeSelector, NodeSelectorError, NodeSelectorRequirement, NodeSelectorTerm,
     NodeTerms, PreferredSchedulingTerm, PreferredTerms,
 };
+pub(crate) use page::ManualPage;
 pub use place::Place;
 pub(crate) use plain::{odd_space_note, yaml_problem_in};
 pub use plain::{plain, quoted, yaml_problem};

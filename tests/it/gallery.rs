@@ -50,7 +50,7 @@ fn no_wildcard_hides_a_part_of_a_screen() {
 fn sentences_fit_80_columns_and_none_is_printed_twice() {
     for (arguments, output) in screens().iter().filter(|it| !it.0.starts_with("assumptions")) {
         let is_verbatim = |line: &&str| {
-            ["kubectl ", "quorate", "tests/data/"].iter().any(|start| line.contains(start))
+            ["kubectl ", "quorate", "tests/data/", "://"].iter().any(|start| line.contains(start))
         };
         let lines = Vec::from_iter(output.lines().filter(|line| !is_verbatim(line)));
         assert!(lines.iter().all(|line| line.chars().count() <= 80), "{arguments}");

@@ -31,12 +31,15 @@ fn text_fits_80_columns_and_commands_stay_on_one_line() {
         for command in commands {
             let answer = run(command, &["--snapshot", dump]).quiet();
             for line in answer.stdout.lines().filter(|line| line.chars().count() > COLUMNS) {
-                // Only a command is longer, so that it can be copied.
+                // Only a command or an address is longer, so that it can be copied.
                 let words = line.split_whitespace().filter(|word| *word != "{");
                 let is_command = words.take(2).any(|word| {
                     ["kubectl", "quorate", "echo"].iter().any(|program| word.ends_with(program))
                 });
-                assert!(is_command, "{command} {dump}: {line}");
+                assert!(
+                    is_command || line.trim_start().starts_with("http"),
+                    "{command} {dump}: {line}"
+                );
                 copied += 1;
             }
         }
