@@ -46,7 +46,11 @@ fn of_member(Trial { namespace, result, .. }: &Trial) -> AdvisedCheck {
         DryRun::Changed(mutations) if mutations.changes_scheduler => AdvisedCheck::problem(
             MEMBERS,
             format!("a pod in namespace {namespace} does not reach Quorate: {mutations}"),
-            Step::manual("exempt the namespaces of databases from what changes the pod"),
+            Step::manual(
+                "if the emergency policy quorate-break-glass is still applied, delete it once \
+                 Quorate runs. Otherwise, exempt the namespaces of databases from what changes \
+                 the pod",
+            ),
         ),
         // Quorate schedules a member as it is stored, so a sidecar or a selector does no harm.
         DryRun::Changed(mutations) => AdvisedCheck::good(

@@ -97,6 +97,8 @@ fn a_pending_member_starts_and_no_other_one_restarts() {
     run(&plane, "break-glass.yaml", "b");
     wait_for_admission(&plane, "default-scheduler", "default-scheduler");
     wait_for_admission(&plane, "other", "other");
+    let found = json!(problems(&plane)).to_string();
+    assert!(found.contains("quorate-break-glass is still applied"), "{found}");
     run(&plane, "/eviction", "b");
     wait_until_ready(&plane, "b", 3);
 
