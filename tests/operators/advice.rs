@@ -44,7 +44,7 @@ fn commands(text: &str) -> Vec<String> {
     text.replace("&&\n", "&& ")
         .replace("||\n", "|| ")
         .lines()
-        .map(str::trim_start)
+        .map(|line| line.trim_start().trim_start_matches("Run:").trim_start())
         .filter(|line| line.starts_with("kubectl "))
         .map(str::to_owned)
         .collect()

@@ -141,6 +141,7 @@ impl BreakableCluster {
         let is_outlined = command.starts_with("plan") || command.starts_with("fix");
         let flag = if is_outlined { " --commands" } else { "" };
         for line in self.quorate(&format!("{command}{flag}")).lines().map(str::trim) {
+            let line = line.trim_start_matches("Run:").trim_start_matches("More:").trim_start();
             let starts = ["kubectl ", "echo ", "printf ", "{ ", QUORATE];
             match scripts.last_mut().filter(|script| script.ends_with(['&', '|'])) {
                 Some(script) => *script += &format!("\n{line}"),
