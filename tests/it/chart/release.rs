@@ -70,6 +70,7 @@ fn a_prepared_release_names_only_its_own_files() {
     let folder = Folder::new("prepare");
     let run = |script: &str| folder.run(&format!("PATH=$PWD/bin:$PATH; {script}"));
     run(r#"cp -R "$CHECKOUT"/{docs,Cargo.lock} . && mkdir -p bin tests/compatibility
+        cp -R "$CHECKOUT"/tests/screens tests
         printf '#!/bin/sh\necho \47"executable":"none"\47' >bin/cargo && chmod +x bin/cargo
         echo 'import sys; sys.exit(sys.argv[1] == "9.0.0")' >tests/compatibility/record.py
         printf '# Changelog\n\n## Unreleased\n\n[New](docs/move.md).\n' >CHANGELOG.md
@@ -92,6 +93,8 @@ fn a_prepared_release_names_only_its_own_files() {
     ] {
         assert!(notes.contains(wanted), "{wanted}: {notes}");
     }
+    let runbook = "^ *https://github.com/Acme/db/blob/v8.0.0/docs/runbooks/";
+    run(&format!("grep '{runbook}' tests/screens/check.md")).unwrap();
     let stale = r"[v: ]7\.0\.0|REGISTRY|no release yet|cargo install|(quorate|-[fk]) deploy/";
     let found = run(&format!("grep -rE '{stale}' README.md docs --exclude-dir=development || :"));
     assert_eq!(found.unwrap(), "");
