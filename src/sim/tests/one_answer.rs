@@ -237,8 +237,8 @@ pub(super) fn advice_for_third(objects: &Objects) -> String {
 fn why(objects: &Objects) -> u32 {
     let text = advice_for_third(objects);
     let end = |minutes: &u32| later(objects.time(), *minutes * MINUTE);
-    let stated = (1..60).find(|minutes| text.contains(&format!("waits until {}", end(minutes))));
-    stated.unwrap_or(if text.contains("waits until") { u32::MAX } else { 0 })
+    let stated = (1..60).find(|minutes| text.contains(&format!(", until {}.", end(minutes))));
+    stated.unwrap_or(if text.contains("is holding the pod") { u32::MAX } else { 0 })
 }
 
 fn what_if(objects: &Objects, cause: Cause) -> Option<u32> {
