@@ -316,7 +316,7 @@ fn a_process_that_stops_slowly_breaks_a_promise_when_it_ends() {
 fn kube_scheduler_remembers_each_pod_that_it_has_bound() {
     play(three_hosts(Disk::Local, |all| all.stateless.push(backlog())), |world| {
         world.control(ControllerAct::Reconcile("web".into()));
-        // Its picture may be as old as this pod, and so older than the bindings that fill the nodes.
+        // Its picture may be as old as this pod, and so lack the bindings that fill the nodes.
         let late = pod("late").uid("late").scheduler_name(FOREIGN).requests(&[("cpu", "1")]);
         world.create(late.build());
         world.control(ControllerAct::SchedulePending);
