@@ -47,9 +47,9 @@ fn of_member(Trial { namespace, result, .. }: &Trial) -> AdvisedCheck {
             MEMBERS,
             format!("a pod in namespace {namespace} does not reach Quorate: {mutations}"),
             Step::manual(
-                "if the emergency policy quorate-break-glass is still applied, delete it once \
-                 Quorate runs. Otherwise, exempt the namespaces of databases from what changes \
-                 the pod",
+                "if the emergency policy quorate-break-glass is still applied, delete it: it \
+                 must be gone when Quorate runs. Otherwise, exempt the namespaces of databases \
+                 from what changes the pod",
             ),
         ),
         // Quorate schedules a member as it is stored, so a sidecar or a selector does no harm.
