@@ -103,7 +103,8 @@ impl OpenBinding {
             }
             Progress::Fail(status) => {
                 self.report_claims(&status.message(), calls, now);
-                return Some(Requeue::OnOtherNodes);
+                let is_lost = self.claims.iter().any(|it| is_lost(it, &snapshot.volumes));
+                return Some(if is_lost { Requeue::AfterBackoff } else { Requeue::OnOtherNodes });
             }
         };
         self.state = BindingState::Preparing { until };
@@ -182,4 +183,12 @@ fn note_shown(decision: &mut ClaimDecision, volumes: &Volumes) {
             *written |= volume.zip(claim).is_some_and(|(volume, claim)| volume.is_for(claim));
         }
     }
+}
+
+/// Whether the claim or its chosen volume is gone, or another claim has that volume. The node is
+/// not to blame for this, and avoiding it could put the pod beside a sibling.
+fn is_lost(decision: &ClaimDecision, volumes: &Volumes) -> bool {
+    let Some(claim) = volumes.claim(decision.claim()) else { return true };
+    let ClaimDecision::Bind { volume, .. } = decision else { return false };
+    volumes.volume(volume).is_none_or(|volume| volume.claim.is_some() && !volume.is_for(claim))
 }

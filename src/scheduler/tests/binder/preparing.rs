@@ -294,6 +294,32 @@ fn a_pod_whose_claim_came_to_nothing_is_tried_on_another_node() {
 }
 
 #[test]
+fn a_pod_whose_volume_goes_to_another_claim_keeps_its_best_node() {
+    let free = |name, size| volume(name).class("made").size(size);
+    let mut cluster = Cluster::new();
+    cluster.see_class("made");
+    cluster.see_volume(free("small", "1Gi"));
+    cluster.see_volume(free("large", "2Gi"));
+    cluster.see_claim(data());
+    cluster.see(&claiming(&["data"]));
+    let effects = cluster.advance();
+    let Op::Nominate { node: first, .. } = &effects[0].op else { panic!("{effects:?}") };
+    cluster.answer_with(effects[0].id, Outcome::Applied(None), Some(nominated(first, 6)));
+
+    cluster.answer(effects[1].id, refused(409));
+    cluster.see_volume(free("small", "1Gi").of("theirs", "theirs").version("2"));
+    let withdrawn = cluster.pass(SECOND / 2).remove(0);
+    cluster.answer_with(withdrawn.id, Outcome::Applied(None), Some(nominated("", 7)));
+
+    let again = cluster.pass(SOON);
+    assert!(matches!(&again[0].op, Op::Nominate { node, .. } if node == first), "{again:?}");
+    let Op::Write { write: Write::BindVolume { volume, .. } } = &again[1].op else {
+        panic!("{again:?}")
+    };
+    assert_eq!(&**volume, "large");
+}
+
+#[test]
 fn a_claim_that_its_operator_has_changed_keeps_the_node_that_was_chosen() {
     let (mut cluster, id, node) = written(Cluster::new());
     // An operator adds an owner to the new claim before the write arrives.
