@@ -187,9 +187,11 @@ impl Scheduler {
             None => return Some(Stage::InLine(self.holds.line.join(&binding.pod))),
         };
 
-        // If a new volume is needed, the wait starts now even for an old hold: room has only just
-        // become free, and another scheduler might be binding pods to the part that is not held.
-        let starts_now = earlier.is_none() && !binding.claims.is_empty();
+        // An old hold does not shorten the wait before a new volume, or for a rival that ignores
+        // it: the node may have just opened, and the kubelet would reject one of the two pods.
+        let outranks = |it: &&Rival| it.pod.template.priority > binding.pod.template.priority;
+        let is_outranked = || self.rivals_of(&binding.pod, &binding.node).iter().any(outranks);
+        let starts_now = earlier.is_none() && (!binding.claims.is_empty() || is_outranked());
         let since = hold.kept_since.max(earlier.map(|wait| wait.since));
         let since = since.filter(|_| !starts_now).unwrap_or(now);
         let first = Arrivals { since, until: since.plus(self.arrives_within(now)) };

@@ -18,17 +18,21 @@ fn restarting() -> Site {
     site
 }
 
-/// If it waited for kube-scheduler's bindings, a higher priority would always get its room.
+/// Both schedulers act on the same event. If both bound a pod, the kubelet would reject one.
 #[test]
-fn a_member_returns_at_once_when_its_held_node_opens() {
-    let mut site = restarting();
-    site.close("a1", CORDONED, 0);
-    site.set(with_disk(0));
-    site.set(unschedulable(rival("important", "7").priority(100)));
-    site.pass(MINUTE);
-    site.add_node(host("a1", "8"));
-    site.pass(SECOND / 100);
-    assert_eq!(site.shown_on("default", "db-0"), "a1");
+fn when_its_held_node_opens_a_member_waits_only_for_a_rival_that_outranks_it() {
+    for (priority, at_once) in [(0, "a1"), (100, "")] {
+        let mut site = restarting();
+        site.close("a1", CORDONED, 0);
+        site.set(with_disk(0));
+        site.set(unschedulable(rival("other", "7").priority(priority)));
+        site.pass(MINUTE);
+        site.add_node(host("a1", "8"));
+        site.pass(SECOND / 100);
+        assert_eq!(site.shown_on("default", "db-0"), at_once, "{priority}");
+        site.pass(2 * SECOND);
+        assert_eq!(site.shown_on("default", "db-0"), "a1", "{priority}");
+    }
 }
 
 #[test]
