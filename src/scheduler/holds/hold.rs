@@ -228,17 +228,15 @@ impl Hold {
             !is_stand_in && (priority > own || (priority == own && self.is_displaced))
         };
         let goes = |it: &&Arc<PodInfo>| it.terminating || (is_at_volume && it.node_name.is_empty());
+        let is_extra = |it: &&Arc<PodInfo>| goes(it) || !self.is_on_node(&it.uid, &cache.snapshot);
 
         demands(self.model.template.usage.requested.iter(), &view).iter().all(|demand| {
             let add = |sum: i64, pod: &Arc<PodInfo>| sum.saturating_add(demand.of(pod));
-            let freed = || view.pods_on(node).filter(goes).fold(0, add);
+            let freed = view.pods_on(node).filter(goes).fold(0, add);
             let preemptors = cache.snapshot.nominated_for(&self.room.node).filter(comes_first);
-            let growth = match preemptors.fold(0, add) {
-                _ if is_at_volume => -freed(),
-                0 => 0,
-                coming => coming.saturating_sub(freed()).max(0),
-            };
-            others.iter().fold(demand.request.saturating_add(growth), add) <= demand.left(node)
+            let growth = preemptors.fold(0, add).saturating_sub(freed).max(0);
+            let needed = demand.request.saturating_add(if is_at_volume { -freed } else { growth });
+            others.iter().filter(is_extra).fold(needed, add) <= demand.left(node)
         })
     }
 
@@ -302,11 +300,16 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
     for hold in holds {
         let is_vacant = !hold.is_on_node(&hold.room.predecessor, &cache.snapshot);
         let mut is_counted = is_vacant && !hold.has_heir_on_node(cache);
-        if is_counted && (hold.volume_until.is_some() || hold.room.properties().must_fit) {
-            let others = counted.entry(hold.room.node.clone()).or_default();
+        let must_fit = hold.volume_until.is_some() || hold.room.properties().must_fit;
+        let others = counted.entry(hold.room.node.clone()).or_default();
+        if must_fit && is_counted {
             is_counted = hold.fits_beside(others, cache);
             others.extend(is_counted.then(|| hold.model.clone()));
             hold.is_displaced = !is_counted && (hold.is_displaced || !hold.fits_beside(&[], cache));
+        } else if must_fit {
+            // A member keeps its turn while it is being bound, or a later hold would undo that.
+            let heir = hold.heir(cache).filter(|it| it.node_name.is_empty());
+            others.extend(heir.filter(|it| hold.is_on_node(&it.uid, &cache.snapshot)).cloned());
         }
         hold.set_counted(is_counted, &mut cache.snapshot);
     }

@@ -189,15 +189,15 @@ impl Scheduler {
 
         // An old hold does not shorten the wait before a new volume, or for a rival that ignores
         // it: the node may have just opened, and the kubelet would reject one of the two pods.
-        let outranks = |it: &&Rival| it.pod.template.priority > binding.pod.template.priority;
-        let is_outranked = || self.rivals_of(&binding.pod, &binding.node).iter().any(outranks);
+        let rivals = || self.rivals_of(&binding.pod, &binding.node);
+        let is_outranked = || rivals().iter().any(|it| it.outranks(&binding.pod));
         let starts_now = earlier.is_none() && (!binding.claims.is_empty() || is_outranked());
         let since = hold.kept_since.max(earlier.map(|wait| wait.since));
         let since = since.filter(|_| !starts_now).unwrap_or(now);
         let first = Arrivals { since, until: since.plus(self.arrives_within(now)) };
         let mut wait = earlier.filter(|wait| wait.since == since).unwrap_or(first);
         if earlier.is_none() || wait.end() <= now {
-            let rivals = self.rivals_of(&binding.pod, &binding.node);
+            let rivals = rivals();
             if wait.end() <= now && rivals.iter().any(|it| wait.expects(it, &binding.pod, now)) {
                 wait.until = now.plus(ARRIVES_WITHIN);
             }
@@ -243,8 +243,7 @@ impl Scheduler {
                 hold.kept_since.is_some() && !is_early
             }
             // A refused hold with the raised priority is tried again with the member's priority.
-            HoldState::Failed(_) if hold.is_raised() => false,
-            HoldState::Failed(_) => !self.is_unwatched(hold),
+            HoldState::Failed(_) => !hold.is_raised() && !self.is_unwatched(hold),
         }
     }
 
@@ -294,10 +293,9 @@ impl Arrivals {
     /// Whether kube-scheduler may still bind `rival` despite the hold for `pod`: it outranks that
     /// pod or came before this wait, is younger than `BACKLOG_MAX`, and is not unschedulable.
     fn expects(&self, rival: &Rival, pod: &PodInfo, now: Instant) -> bool {
-        let outranks = rival.pod.template.priority > pod.template.priority;
         is_default_scheduler(&rival.pod.template.scheduler_name)
             && rival.pod.unscheduled.is_none()
-            && (outranks || rival.first_seen <= self.since)
+            && (rival.outranks(pod) || rival.first_seen <= self.since)
             && now < rival.first_seen.plus(BACKLOG_MAX)
     }
 

@@ -41,6 +41,13 @@ pub(super) struct Rival {
     pub first_seen: Instant,
 }
 
+impl Rival {
+    /// Whether kube-scheduler places this rival as if `pod` had no hold.
+    pub(super) fn outranks(&self, pod: &PodInfo) -> bool {
+        self.pod.template.priority > pod.template.priority
+    }
+}
+
 impl Rivals {
     /// Records that Quorate bound `pod`. Other schedulers can miss that only for pods pending now.
     pub(super) fn note_own_binding(&mut self, pod: &PodInfo, now: Instant) {

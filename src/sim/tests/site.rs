@@ -255,7 +255,10 @@ impl Site {
     /// Lets time pass. No volume is ever provisioned.
     pub fn pass(&mut self, time: Duration) {
         let end = self.now.plus(time);
+        let mut turns = (self.now, 0);
         loop {
+            turns = (self.now, if turns.0 == self.now { turns.1 + 1 } else { 0 });
+            assert!(turns.1 < 10_000, "the scheduler never sleeps");
             self.let_neighbours_act();
             while let Some(&(_, id)) = self.timeouts.first().filter(|(at, _)| *at <= self.now) {
                 self.timeouts.pop_first();

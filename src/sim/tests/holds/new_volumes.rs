@@ -271,6 +271,32 @@ fn a_preempted_member_does_not_take_the_hold_at_the_new_volume_of_its_preemptor(
 }
 
 #[test]
+fn if_the_node_has_room_for_only_one_of_two_members_one_is_bound() {
+    for has_data in [false, true] {
+        let mut site = Site::with_one_node("8");
+        if has_data {
+            site.add_volume(1, &["a"]);
+            site.set(with_disk(1).uid("old").on("a1"));
+        }
+        site.set(with_disk(0));
+        site.pass_selecting(2);
+        site.taint("a1");
+        site.deliver_zonal();
+        if has_data {
+            site.delete("db-1");
+        } else {
+            site.see(Event::upsert(claim("data-1").class("disks").selected("a1").build()));
+        }
+        site.set(with_disk(1));
+        site.pass(5 * SECOND);
+        site.add_node(host("a1", "3"));
+        site.pass(5 * SECOND);
+        let first = if has_data { "db-1" } else { "db-0" };
+        assert_eq!(site.shown_on("default", first), "a1", "{first}");
+    }
+}
+
+#[test]
 fn the_selected_node_stays_held_while_it_lacks_the_label_by_which_it_reaches_the_volume() {
     let mut site = waiting_for_volume(|_| false);
     site.set(app("batch", "2"));
