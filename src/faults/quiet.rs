@@ -50,6 +50,8 @@ const NEXT_LOOK: Duration = Duration::from_millis(5);
 const STOPPED_WITHIN: Duration = Duration::from_secs(15);
 /// The most turns per second that an idle process may take.
 const TURNS_PER_SECOND_MAX: u64 = 10;
+/// The most turns that a process may take without sleeping. A run has about 200 pods at most.
+const BUSY_TURNS_MAX: u32 = 500;
 /// The length of the last phase of a run without databases. Quorate must then list nothing, and
 /// write nothing but the holds for pods of the maximum size.
 const QUIET: Duration = Duration::from_secs(600);
@@ -119,6 +121,14 @@ impl World<'_> {
         });
         let writes = writes.sum();
         self.stay_quiet(SETTLE, writes)
+    }
+
+    /// Checks after each turn that a process is not in a busy loop (L6). The quiet phase would show
+    /// such a loop only if it lasts, and only after millions of turns.
+    pub(super) fn check_sleep(&mut self, seat: usize) {
+        if self.seats[seat].busy_turns > BUSY_TURNS_MAX {
+            self.checker.report("L6", format!("process {seat} never sleeps"), &[]);
+        }
     }
 
     /// Allows pods to stay pending for `time` from now, even if they fit on a node.

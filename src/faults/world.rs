@@ -120,6 +120,8 @@ pub(super) struct Seat {
     pub held: Option<Vec<WorldEvent>>,
     /// When the process takes its next turn.
     pub turn_at: Option<Instant>,
+    /// How many turns the process has taken since it last slept.
+    pub busy_turns: u32,
     /// The length of a planned pause, if there is one. The pause begins after the process next
     /// decides on calls, and before it sends them.
     pub pauses: Option<Duration>,
@@ -412,6 +414,7 @@ impl<'a> World<'a> {
             self.tell(|| format!("process {seat} {reason}"));
             return self.die(seat);
         }
+        place.busy_turns = if wake <= own { place.busy_turns + 1 } else { 0 };
         let wake = host.clock.when(wake);
         let who = Who { seat, incarnation: host.incarnation };
         if let Some(mirror) = self.checker.mirrors.get_mut(&seat) {
@@ -421,6 +424,7 @@ impl<'a> World<'a> {
         let entered = (!self.healed && host.process.leads(own))
             .then(|| self.observer.after_turn(seat, host.process.scheduler(), &self.history));
         self.check_turn(who, own);
+        self.check_sleep(seat);
         if !effects.is_empty() {
             self.pause_now(seat);
         }
@@ -486,6 +490,7 @@ impl Seat {
             ends: BTreeMap::new(),
             held: None,
             turn_at: None,
+            busy_turns: 0,
             pauses: None,
             ends_after: None,
         }
