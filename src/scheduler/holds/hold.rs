@@ -286,14 +286,14 @@ pub(super) fn follow<'a>(
 /// A restarting or waiting member gets room only if it still fits, or two holds would block each
 /// other from the last free place. Higher priorities go first, and among equals, members with a
 /// pending pod. One that has already lost its room goes later, or it would take that of another. So
-/// does one with a new volume, which has no data. Last comes one that only waits for a safer node.
+/// do those with new volumes, oldest first. Last comes one that only waits for a safer node.
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
     holds.sort_by_cached_key(|hold| {
-        let is_at_volume = hold.volume_until.is_some();
-        let yields = hold.room.properties().is_fallback && !is_at_volume;
-        let rank = Reverse(hold.model.template.priority);
-        (yields, rank, is_at_volume, hold.is_displaced, hold.heir(cache).is_none())
+        let at_volume = hold.volume_until.map(|_| hold.since);
+        let yields = hold.room.properties().is_fallback && at_volume.is_none();
+        let (rank, is_gone) = (Reverse(hold.model.template.priority), hold.heir(cache).is_none());
+        (yields, rank, at_volume.is_some(), hold.is_displaced, is_gone, at_volume)
     });
 
     let mut counted: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();

@@ -297,6 +297,19 @@ fn if_the_node_has_room_for_only_one_of_two_members_one_is_bound() {
 }
 
 #[test]
+fn of_two_holds_at_new_volumes_the_older_one_keeps_the_room() {
+    let mut site = Site::with_one_node("3");
+    site.set(rival("slow", "2").on("a1").terminating());
+    for ordinal in [1, 0] {
+        let data = claim(&format!("data-{ordinal}")).class("disks").selected("a1");
+        site.see(Event::upsert(data.build()));
+        site.set(with_disk(ordinal));
+        site.pass(5 * SECOND);
+    }
+    assert_eq!(holds(&site), ["db-0  Volume", "db-1 a1 Volume"]);
+}
+
+#[test]
 fn the_selected_node_stays_held_while_it_lacks_the_label_by_which_it_reaches_the_volume() {
     let mut site = waiting_for_volume(|_| false);
     site.set(app("batch", "2"));
