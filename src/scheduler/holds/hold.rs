@@ -228,6 +228,7 @@ impl Hold {
             !is_stand_in && (priority > own || (priority == own && self.is_displaced))
         };
         let goes = |it: &&Arc<PodInfo>| it.terminating || (is_at_volume && it.node_name.is_empty());
+        // A member that is being bound is on the node already, and must not count twice.
         let is_extra = |it: &&Arc<PodInfo>| goes(it) || !self.is_on_node(&it.uid, &cache.snapshot);
 
         demands(self.model.template.usage.requested.iter(), &view).iter().all(|demand| {
@@ -286,13 +287,15 @@ pub(super) fn follow<'a>(
 /// A restarting or waiting member gets room only if it still fits, or two holds would block each
 /// other from the last free place. Higher priorities go first, and among equals, members with a
 /// pending pod. One that has already lost its room goes later, or it would take that of another. So
-/// do those with new volumes, oldest first. Last comes one that only waits for a safer node.
+/// does one with a new volume, which has no data. Of two such holds, the older one goes first. Last
+/// comes one that only waits for a safer node.
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
     holds.sort_by_cached_key(|hold| {
         let at_volume = hold.volume_until.map(|_| hold.since);
         let yields = hold.room.properties().is_fallback && at_volume.is_none();
-        let (rank, is_gone) = (Reverse(hold.model.template.priority), hold.heir(cache).is_none());
+        let rank = Reverse(hold.model.template.priority);
+        let is_gone = hold.heir(cache).is_none();
         (yields, rank, at_volume.is_some(), hold.is_displaced, is_gone, at_volume)
     });
 

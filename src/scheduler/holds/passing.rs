@@ -28,7 +28,8 @@ impl Scheduler {
     pub(super) fn take_served_pod(&mut self, room: &HeldRoom, member: &PodInfo) -> Option<Str> {
         let namespace = &self.holds.settings.as_ref()?.namespace;
         let suits = |hold: &Hold| {
-            let (old, new) = (&hold.model.template, &member.template);
+            let old = &hold.model.template;
+            let new = &member.template;
             let other = PodKey::new(namespace.clone(), hold.name_of_pod(!hold.is_raised()));
             // Require a different node: the watch can confirm reuse only if the nomination changes.
             hold.room.node != room.node
