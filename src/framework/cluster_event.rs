@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use crate::model::Resources;
 use crate::snapshot::volumes::{
     AttachmentInfo, CapacityInfo, ClaimInfo, ClassInfo, DriverInfo, NodeDrivers, VolumeInfo,
 };
@@ -174,14 +173,11 @@ fn pod_update(old: &PodInfo, new: &PodInfo) -> PodUpdate {
     // A kubelet reports in the status how large a pod is after a resize.
     let before = &old.template.usage.requested;
     let after = &new.template.usage.requested;
-    let is_less = |one: &Resources, other: &Resources| {
-        other.iter().any(|(name, amount)| one.get(name) < amount)
-    };
     if old.labels != new.labels {
         PodUpdate::Labels
-    } else if is_less(after, before) {
+    } else if before.exceeds(after) {
         PodUpdate::ScaleDown
-    } else if is_less(before, after) {
+    } else if after.exceeds(before) {
         PodUpdate::ScaleUp
     } else if new.spec.scheduling_gates.is_empty() && !old.spec.scheduling_gates.is_empty() {
         PodUpdate::Gates

@@ -82,6 +82,11 @@ impl Resources {
         self.combine(other, i64::max);
     }
 
+    /// Whether the value of any resource is above that in `limit`.
+    pub(crate) fn exceeds(&self, limit: &Self) -> bool {
+        self.iter().any(|(name, amount)| amount > limit.get(name))
+    }
+
     /// Whether all values are 0.
     pub fn is_zero(&self) -> bool {
         self.milli_cpu == 0

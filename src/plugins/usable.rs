@@ -115,11 +115,7 @@ pub(super) fn expected_zones_like(pod: &PodInfo, view: &View<'_>, model: &Labels
     // An autoscaler may add larger nodes than those that a zone has.
     let is_too_small = |node: &NodeInfo| {
         view.snapshot().node_pools.has_autoscaler()
-            && pod
-                .template
-                .requests
-                .iter()
-                .any(|(name, amount)| amount > node.allocatable.get(name))
+            && pod.template.requests.exceeds(&node.allocatable)
     };
     let has_node = |zone: &Str| {
         nodes_in(zone).iter().map(|node| view.nodes().info(*node)).any(|node| {

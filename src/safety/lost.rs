@@ -59,7 +59,7 @@ fn existing_host<'a>(view: &View<'a>, claim: &ClaimInfo) -> Option<&'a Str> {
     let nodes = view.nodes();
     let hostnames = view.topology(&HOST.into());
     let found = hosts_of(view, claim).into_iter().find_map(|host| {
-        let by_name = nodes.find(&host).filter(|node| nodes.present().contains(*node));
+        let by_name = nodes.find_present(&host);
         by_name.or_else(|| hostnames.nodes(hostnames.find(&host)?).first().copied())
     });
     found.map(|node| nodes.name(node))

@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use super::Scheduler;
 use super::cycle::Decision;
 use super::pending::Phase;
+use crate::api::hold::Purpose;
 use crate::framework::Framework;
 use crate::groups::Membership;
 use crate::model::{Instant, Str, later};
@@ -121,7 +122,7 @@ impl Scheduler {
             view,
             domains: &self.domains.domains(view),
             pod,
-            old_node: self.holds.old_node_of(&pod.key),
+            old_node: self.holds.node_of(&pod.key, Purpose::Restart),
             is_promised: is_promised || was_promised,
             refusal,
             first_seen: self.time_of(self.queue.get(&pod.uid)?.first_seen),

@@ -204,8 +204,7 @@ impl Snapshot {
 
     /// Returns the node with this name, unless the API server does not show it.
     pub fn node(&self, name: &str) -> Option<&NodeInfo> {
-        let node = self.nodes.find(name)?;
-        self.nodes.present().contains(node).then(|| self.nodes.info(node))
+        self.nodes.find_present(name).map(|node| self.nodes.info(node))
     }
 
     /// Removes a node. Its pods stay in the snapshot until they are deleted too.

@@ -82,6 +82,11 @@ impl NodeTable {
         self.by_name.get(name).copied()
     }
 
+    /// Like `find`, but None for a node that the API server does not show.
+    pub(crate) fn find_present(&self, name: &str) -> Option<NodeIndex> {
+        self.find(name).filter(|node| self.present().contains(*node))
+    }
+
     pub fn info(&self, node: NodeIndex) -> &NodeInfo {
         &self.infos[node.index()]
     }

@@ -111,7 +111,7 @@ pub(crate) fn lost_hosts(
             Loss::Declared(name) if domains.declared(name).is_some() => declared.push(name),
             Loss::Declared(name) => {
                 let nodes = question.view.nodes();
-                let node = nodes.find(name).filter(|node| nodes.present().contains(*node));
+                let node = nodes.find_present(name);
                 let known = domains.declared.iter().map(|domain| domain.name.clone());
                 let known = known.chain(nodes.present().iter().map(|it| nodes.name(it).clone()));
                 let expected = "KEY=VALUE as in zone=b, or the name of a declared domain or a node";
@@ -217,7 +217,7 @@ fn labelled(
     let mut hosts = NodeSet::default();
     let nodes = question.view.nodes();
     if &**key == HOST
-        && let Some(node) = nodes.find(value).filter(|node| nodes.present().contains(*node))
+        && let Some(node) = nodes.find_present(value)
     {
         hosts.insert(node);
         return Ok(hosts);

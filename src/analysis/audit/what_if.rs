@@ -72,8 +72,7 @@ pub(crate) fn drain_with(
 pub(super) fn nodes_named(view: &View<'_>, names: &[Str]) -> Result<Vec<NodeIndex>, LossError> {
     let mut nodes: Vec<NodeIndex> = Vec::new();
     for name in names {
-        let node = view.nodes().find(name).filter(|node| view.nodes().present().contains(*node));
-        let node = node.ok_or_else(|| LossError::Unknown {
+        let node = view.nodes().find_present(name).ok_or_else(|| LossError::Unknown {
             loss: format!("node {name}"),
             expected: "the name of a node in this cluster".to_owned(),
         })?;

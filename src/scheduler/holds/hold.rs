@@ -119,7 +119,7 @@ impl Hold {
     /// `claimed` sums the requests of the namespace's pods and of its holds that await a new pod.
     fn follow(&mut self, cache: &Cache, readiness: &Readiness, claimed: &Resources, now: Instant) {
         let quota = self.proven_quota.get_or_insert_with(|| claimed.clone());
-        let is_within_quota = claimed.iter().all(|(name, amount)| amount <= quota.get(name));
+        let is_within_quota = !claimed.exceeds(quota);
         if cache.pod(&self.room.predecessor).is_none() {
             self.vacant_since.get_or_insert(now);
             let is_claimed = self.heir(cache).is_some()
@@ -219,8 +219,7 @@ impl Hold {
     fn fits_beside(&self, others: &[Arc<PodInfo>], cache: &Cache) -> bool {
         let view = cache.snapshot.view();
         let is_at_volume = self.volume_until.is_some();
-        let node = cache.snapshot.node(&self.room.node).and(view.nodes().find(&self.room.node));
-        let Some(node) = node else { return is_at_volume };
+        let Some(node) = view.nodes().find_present(&self.room.node) else { return is_at_volume };
         let own = self.model.template.priority;
         let comes_first = |pod: &&Arc<PodInfo>| {
             let priority = pod.template.priority;
@@ -324,6 +323,5 @@ pub(super) fn covers(pod: &PodInfo, member: &PodInfo) -> bool {
 }
 
 pub(super) fn is_as_large(pod: &PodInfo, member: &PodInfo) -> bool {
-    let held = &pod.template.usage.requested;
-    member.template.usage.requested.iter().all(|(name, amount)| amount <= held.get(name))
+    !member.template.usage.requested.exceeds(&pod.template.usage.requested)
 }

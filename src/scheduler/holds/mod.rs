@@ -103,11 +103,6 @@ impl Holds {
         self.get(member, node).is_some()
     }
 
-    /// The node of a member's previous pod, if room is held there for the member's restart.
-    pub(super) fn old_node_of(&self, member: &PodKey) -> Option<&Str> {
-        self.node_of(member, Purpose::Restart)
-    }
-
     /// The state of a hold. While the hold is pending, nothing may be evicted for its member.
     pub(super) fn state(&self, member: &PodKey, node: &Str) -> HoldState {
         match (&self.settings, self.get(member, node)) {
@@ -143,7 +138,8 @@ impl Holds {
         Some(PodKey::new(namespace, hold.name_of_pod(hold.is_raised())))
     }
 
-    fn node_of(&self, member: &PodKey, purpose: Purpose) -> Option<&Str> {
+    /// The node on which room is held for a member with this purpose.
+    pub(super) fn node_of(&self, member: &PodKey, purpose: Purpose) -> Option<&Str> {
         let holds = self.table.range((member.clone(), Str::default())..).map(|(_, it)| &it.room);
         let mut own = holds.take_while(|room| room.member == *member);
         own.find(|room| room.purpose == purpose).map(|room| &room.node)

@@ -130,7 +130,7 @@ impl Scheduler {
         }
 
         let latest = hold.ordered_until.unwrap_or(hold.since).plus(LIFETIME_MAX);
-        let index = snapshot.node(node).and(snapshot.nodes().find(node))?;
+        let index = snapshot.nodes().find_present(node)?;
         // A pending pod that is being deleted counts as gone.
         let queued = heir.and_then(|pod| self.queue.get(&pod.uid));
         let is_needed = match (purpose, queued.map(|queued| &queued.pod)) {

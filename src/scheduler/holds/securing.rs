@@ -284,7 +284,7 @@ impl Scheduler {
 
     fn rivals_of(&self, pod: &PodInfo, node: &str) -> Vec<&Rival> {
         let view = self.cache.snapshot.view();
-        let node = view.snapshot().node(node).and(view.nodes().find(node));
+        let node = view.nodes().find_present(node);
         node.map(|node| self.rivals.contesting(pod, node, &view)).unwrap_or_default()
     }
 }

@@ -72,10 +72,9 @@ pub(super) fn has_volume_on(pod: &PodInfo, node: &Str, view: &View<'_>) -> bool 
     let is_selected = claims().any(|claim| claim.selected_node.as_ref() == Some(node));
     let has_volume = claims()
         .any(|claim| !claim.volume.is_empty() || !view.volumes().set_aside_for(claim).is_empty());
-    let index = view.snapshot().node(node).and(view.nodes().find(node));
     let reaching = || reaching_claims_of(pod, view.nodes().present().clone(), view);
     selected_node(pod, view).map_or(has_volume, |selected| selected == node)
-        && index.is_none_or(|index| is_selected || reaching().contains(index))
+        && view.nodes().find_present(node).is_none_or(|it| is_selected || reaching().contains(it))
 }
 
 /// The node for which a pod's volume is ordered. If the volume exists and the pod has never run,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::NodeRequest;
 use super::asks::{Ask, Cause};
+use crate::api::hold::Purpose;
 use crate::api::wait::{NodeRefusal, WaitRecord};
 use crate::framework::Framework;
 use crate::groups::Mode;
@@ -107,7 +108,7 @@ impl Scheduler {
             wait.is_none() && stored.and_then(|wait| wait.refusal.as_ref()) != refusal.as_ref();
         let record = is_new.then(|| {
             let created = pod.creation_time().unwrap_or(self.cache.snapshot.time);
-            let from = self.holds.old_node_of(&pod.key).cloned();
+            let from = self.holds.node_of(&pod.key, Purpose::Restart).cloned();
             let empty = WaitRecord {
                 uid: pod.uid.clone(),
                 since: created,

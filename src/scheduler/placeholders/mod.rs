@@ -85,7 +85,7 @@ impl Cluster<'_> {
     }
 
     fn node(&self, name: &Str) -> Option<NodeIndex> {
-        self.view.nodes().find(name).filter(|node| self.view.nodes().present().contains(*node))
+        self.view.nodes().find_present(name)
     }
 
     /// Whether the placeholder fits on an existing node, in which case no autoscaler adds a node.

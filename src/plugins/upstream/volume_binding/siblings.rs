@@ -101,7 +101,7 @@ impl Siblings {
 /// reserved for a sibling, or forbidden by anti-affinity.
 pub(super) fn is_lost(node: &str, pod: &PodInfo, siblings: &Siblings, view: &View<'_>) -> bool {
     let nodes = view.nodes();
-    let Some(node) = nodes.find(node).filter(|node| nodes.present().contains(*node)) else {
+    let Some(node) = nodes.find_present(node) else {
         return true;
     };
     siblings.keep(node) || excluded_by_anti_affinity(pod, view).contains(node)
