@@ -73,9 +73,9 @@ pub(crate) struct Wait {
     pub room: Room,
     /// The less safe node that the member takes if the wait ends without a better one.
     pub instead: NodeIndex,
-    /// The member lacks writes of a sibling that restarts, and lets that sibling return first.
+    /// No sibling that is up to date works, so writes would be lost if the member took over.
     pub is_behind: bool,
-    /// That sibling may need the room on `instead`, so the member must not hold it.
+    /// A sibling that restarts may need the room on `instead`, so the member must not hold it.
     pub yields_room: bool,
     /// When to decide again, because the passing of time alone can change the answer.
     pub next_look: Timestamp,
@@ -138,7 +138,7 @@ impl<'a> Question<'a> {
             },
             room,
             instead: node,
-            is_behind: ahead.is_some(),
+            is_behind: need::would_lose_writes(pod, view, self.domains),
             yields_room: ahead.is_some_and(|ahead| ahead.needs_room),
             next_look: need::next_end_of_startup(pod, view).map_or(until, |end| end.min(until)),
         });

@@ -39,7 +39,7 @@ pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains
         returning.names.contains(&other.key.name) || (starts && may_have_run(other, view))
     };
     let is_lost = |member: &Member, has_restart: bool| {
-        let is_only_expected = snapshot.node_of(&member.pod.uid).is_none();
+        let is_only_expected = !is_placed(member, view);
         let is_hold = || snapshot.groups().of_known(&member.pod.uid).is_empty();
         match Health::of(view, &member.pod, member.node) {
             _ if returning.names.contains(&member.pod.key.name) => false,
@@ -96,16 +96,34 @@ pub(crate) fn is_behind(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains
     pod.template.wait.is_some() && returning_ahead(pod, view, domains).is_some()
 }
 
-/// The restarting siblings that have writes which a pending member with data lacks, if that member
-/// would take over without them. None if it would not: a quorum keeps all writes, or a member that
-/// is up to date still works.
-fn returning_ahead(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Option<Returning> {
-    let is_placed = |member: &Member| view.snapshot().node_of(&member.pod.uid).is_some();
-    let works = |it: &Member| is_placed(it) && !Health::of(view, &it.pod, it.node).is_down();
-    let group = groups_of(pod, view, domains).into_iter().find(|group| {
-        restart_of(pod, group) == Restart::Primary && !group.pods.voters().any(works)
-    })?;
+/// Whether writes would be lost if a member ended its wait now, whatever has stopped the primary.
+pub(super) fn would_lose_writes(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
+    pod.template.wait.is_some()
+        && database_has_data(pod, view)
+        && group_to_take_over(pod, &view.with_nominated(pod), domains).is_some()
+}
 
+/// The group in which a pending member would take over without the newest writes. None if a quorum
+/// keeps all writes, or if a member that is up to date still works.
+fn group_to_take_over<'a>(
+    pod: &PodInfo,
+    view: &View<'a>,
+    domains: &FailureDomains,
+) -> Option<GroupStanding<'a>> {
+    let works = |it: &Member| is_placed(it, view) && !Health::of(view, &it.pod, it.node).is_down();
+    groups_of(pod, view, domains)
+        .into_iter()
+        .find(|group| restart_of(pod, group) == Restart::Primary && !group.pods.voters().any(works))
+}
+
+fn is_placed(member: &Member, view: &View<'_>) -> bool {
+    view.snapshot().node_of(&member.pod.uid).is_some()
+}
+
+/// The restarting siblings that have writes which a pending member with data lacks, if that member
+/// would take over without them.
+fn returning_ahead(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Option<Returning> {
+    let group = group_to_take_over(pod, view, domains)?;
     let mut returning = view.returning_siblings(pod);
     for other in group.pods.waiting.values() {
         // Such a sibling is behind too. Two of them would wait for each other.
@@ -117,7 +135,7 @@ fn returning_ahead(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> 
     // The label outlasts a crash of the primary or the loss of its host, but not its pod.
     let primaries = || group.pods.voters().filter(|it| it.membership.primary == Primary::Live);
     let is_behind = primaries().any(|primary| returning.names.contains(&primary.pod.key.name))
-        || (pod.template.wait.is_some() && !primaries().any(is_placed));
+        || (pod.template.wait.is_some() && !primaries().any(|it| is_placed(it, view)));
     is_behind.then_some(returning)
 }
 

@@ -8,6 +8,7 @@ use crate::api::{DEFAULT_SCHEDULER, Kind, ObjectChange, Pod};
 use crate::model::{CORDONED, PodKey};
 use crate::scheduler::Event;
 use crate::testing::PodBuilder;
+use crate::testing::storage::claim;
 
 /// Builds a pod from its ordinal and its role, which is empty until the pod runs.
 type Instance = fn(u32, &str) -> PodBuilder;
@@ -106,6 +107,10 @@ fn waiting(instance: Instance, policy: &str, roles: &[&str], drained: &[u32]) ->
     site
 }
 
+fn warns(site: &Site) -> bool {
+    events(site, "FailedScheduling").last().unwrap().contains("let the primary return first")
+}
+
 fn crash(pod: &mut Pod) {
     let status = json!({
         "phase": "Running",
@@ -184,14 +189,43 @@ fn a_needed_replica_is_not_bound_to_a_lost_host_that_has_no_taint_yet() {
 
 #[test]
 fn the_way_to_end_a_wait_warns_of_lost_writes_while_the_primary_restarts() {
-    let warns = |site: &Site| {
-        events(site, "FailedScheduling").last().unwrap().contains("let the primary return first")
-    };
     let mut site = waiting(patroni, "Parallel", &["master", "replica"], &[1]);
     assert!(!warns(&site));
     site.stop_slowly(patroni(0, "master").on("a1"));
     site.pass(MINUTE);
     assert!(warns(&site));
+}
+
+#[test]
+fn the_way_to_end_a_wait_warns_while_a_young_primary_is_not_ready() {
+    let mut site = waiting(patroni, "Parallel", &["master", "replica"], &[1]);
+    let started = site.ago(0);
+    site.change("db-0", |pod| {
+        pod.status = ready(patroni(0, "master"), false).build().status;
+        pod.metadata.creation_timestamp = started;
+    });
+    site.add_node(host("a3", "0"));
+    site.pass(MINUTE);
+    assert_eq!(site.node_of("db-1"), "");
+    assert!(warns(&site));
+}
+
+#[test]
+fn a_database_without_data_gets_no_warning_of_lost_writes() {
+    let mut site = Site::with_hosts(2, 2, patroni(0, ""), "Parallel");
+    site.close("a2", CORDONED, 0);
+    let created = site.ago(0);
+    for (ordinal, node) in [(0, "a1"), (1, "")] {
+        site.add_volume(ordinal, &[]);
+        let name = format!("data-{ordinal}");
+        let data = claim(&name).class("disks").bound_to(&name);
+        site.see(Event::upsert(data.with(|it| it.metadata.creation_timestamp = created).build()));
+        site.recreate(ready(patroni(ordinal, "").on(node), false));
+    }
+    site.add_node(host("a3", "0"));
+    site.pass(MINUTE);
+    assert_eq!(["db-0", "db-1"].map(|name| site.node_of(name)), ["a1", ""]);
+    assert!(!warns(&site));
 }
 
 #[test]
