@@ -68,7 +68,8 @@ impl<'a> PendingMember<'a> {
             procedure.planned = procedure.planned.steered_to(&destination, &view);
             return Ok(procedure.advice());
         }
-        if let Some(volume) = missing_volume(&view, pod, &wanted).filter(|_| !wanted.is_empty()) {
+        let open = replay.feasible_with_volumes(&successor, &view, &wanted);
+        if let Some(volume) = missing_volume(&view, pod, &open).filter(|_| !open.is_empty()) {
             return Ok(vec![Step::manual(volume), self.procedure().deferred()]);
         }
 

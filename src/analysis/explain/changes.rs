@@ -12,7 +12,7 @@ use super::{
     updates, volumes,
 };
 use crate::analysis::replay::Replay;
-use crate::framework::{Advice, BlockedPod, Effort, Proposal, Subject, describe_node};
+use crate::framework::{Advice, BlockedPod, Effort, NewNode, Proposal, Subject, describe_node};
 use crate::model::Str;
 use crate::placement::{Topology, TopologyMemo};
 use crate::plugins::refused_by_required_levels;
@@ -295,11 +295,18 @@ fn proposals(
         let full = full.take();
         let node = full.into_iter().find(|node| room::can_be_freed(question, pod, *node, replay));
         let there = node.and_then(|node| ask(&[node].into_iter().collect()).into_iter().next());
-        let text = "lower the resource requests of the pod, or add a larger node";
-        let better = there.unwrap_or_else(|| Advice::new(Effort::Node, text, 1).into());
+        let better = there.unwrap_or_else(|| smaller_pod_or_larger_node(nodes));
         *search = better.because(search.advice.cause.clone());
     }
     found
+}
+
+/// The advice for `nodes` on which no pod can make room. The new node is named only if it helps.
+fn smaller_pod_or_larger_node(nodes: &NodeSet) -> Proposal {
+    let lower = "lower the resource requests of the pod";
+    let larger = |node| NewNode { otherwise: Some(lower.to_owned()), ..NewNode::better_than(node) };
+    Advice::new(Effort::Node, format!("{lower}, or add a larger node"), 1)
+        .adding(nodes.iter().next().map(larger))
 }
 
 /// Whether a proposal leaves it to a person to find the pods that can go.

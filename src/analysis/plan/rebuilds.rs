@@ -119,7 +119,8 @@ fn rebuild(
 
     let Some(to) = question.schedulers.steer(&successor, &view, &wanted, &NodeSet::default())
     else {
-        let volume = missing_volume(&view, pod, &wanted).filter(|_| !wanted.is_empty());
+        let open = replay.feasible_with_volumes(&successor, &view, &wanted);
+        let volume = missing_volume(&view, pod, &open).filter(|_| !open.is_empty());
         let add = || format!("add a node{} in place of the lost one", that_has(pod));
         let remedy = volume.unwrap_or_else(add);
         let because = format!("{name} has lost its host, and fits on no other safe node");

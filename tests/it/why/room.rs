@@ -165,5 +165,5 @@ fn why_offers_room_if_the_pods_in_the_way_can_go_elsewhere() {
         dump.ask("why large")
     };
     advice("2").says("free 2 cpu on node n0");
-    advice("500m").says("larger node").omits("free 2 cpu");
+    advice("500m").says("Lower the resource requests").omits("free 2 cpu").omits("larger node");
 }

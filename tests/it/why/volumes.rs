@@ -230,3 +230,17 @@ fn a_waiting_pod_is_not_blamed_on_volumes_that_the_dump_lacks() {
     let dump = Dump::of("placement/restart-zonal-disk").without(&["PersistentVolume"]);
     dump.ask("why").warns("has no PersistentVolumes").omits("does not exist");
 }
+
+#[test]
+fn a_volume_or_a_larger_node_is_advised_only_where_it_helps() {
+    let mut dump = stranded()
+        .with("StorageClass", |class| class["provisioner"] = json!("kubernetes.io/no-provisioner"));
+    dump.get("PersistentVolume", NEW_VOLUME)["metadata"]["creationTimestamp"] = Value::Null;
+    for node in ["a1", "a2", "b1", "b2"] {
+        dump.get("Node", node)["spec"]["unschedulable"] = json!(true);
+    }
+    dump.ask("why shop/users-2").says("for users-2 on c2, because").omits("larger node");
+
+    dump.get("Node", "c2")["spec"]["unschedulable"] = json!(true);
+    dump.ask("why shop/users-2").says("c1 lacks 100m cpu").omits("a PersistentVolume of class");
+}
