@@ -92,10 +92,8 @@ impl CallSlots {
         while let Some((_, reply)) = self.resting.pop_front_if(|(until, _)| *until <= now) {
             replies.push(reply);
         }
-        if !planted(Bug::LeakSlot) {
-            let lost = self.under_way.extract_if(.., |_, sent| sent.lost_at <= now);
-            replies.extend(lost.map(|(id, _)| Reply::new(id, Outcome::Unknown)));
-        }
+        let lost = self.under_way.extract_if(.., |_, sent| sent.lost_at <= now);
+        replies.extend(lost.map(|(id, _)| Reply::new(id, Outcome::Unknown)));
         self.waiting.retain(|effect| {
             let may_leave = super::may_leave(effect.not_after, now);
             if !may_leave {
@@ -106,8 +104,8 @@ impl CallSlots {
         while self.slots.is_none_or(|slots| self.under_way.len() + self.resting.len() < slots) {
             let Some(effect) = self.waiting.pop_front() else { break };
             let lost_at = match self.slots {
-                Some(_) => now.plus(effect.answer_within).plus(GRACE),
-                None => Instant(u64::MAX),
+                Some(_) if !planted(Bug::LeakSlot) => now.plus(effect.answer_within).plus(GRACE),
+                _ => Instant(u64::MAX),
             };
             self.under_way.insert(effect.id, Sent { not_after: effect.not_after, lost_at });
             out.push(effect);
