@@ -228,9 +228,9 @@ fn has_data_from(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
     if !pod.has_claims() {
         return Some(Timestamp::MIN);
     }
-    let is_new = |created: &Timestamp| {
-        pod.creation_time().is_none_or(|time| time <= later(*created, CREATED_TOGETHER))
-    };
+    // A stand-in for a missing pod has no creation time. The real one comes now at the earliest.
+    let pod_created = pod.creation_time().unwrap_or(view.snapshot().time);
+    let is_new = |created: &Timestamp| pod_created <= later(*created, CREATED_TOGETHER);
     // A restore creates claims long before their pods, but no pod has used them without a volume.
     let bound_at = |claim: &ClaimInfo| {
         let volume = view.snapshot().volumes.volume(&claim.volume);

@@ -100,6 +100,26 @@ fn why_does_not_replace_the_pod_of_a_replica_that_would_then_overtake_its_primar
 }
 
 #[test]
+fn why_shows_the_wait_of_a_replica_whose_young_primary_has_no_pod() {
+    let drained = "2026-12-01T10:05:00Z";
+    let until = "2026-12-01T10:20:00Z";
+    let mut dump = Dump::of("deletions/lost-host")
+        .without(&["users-0", "users-2", "data-users-2", "postgresql", "a2", "b2", "c2"])
+        .with("PersistentVolume", |it| it["spec"]["nodeAffinity"] = json!(null))
+        .with("StatefulSet", |it| it["spec"]["replicas"] = json!(2))
+        .set("b1", "spec.unschedulable", json!(true));
+    dump.make_pending("users-1");
+    let replica = dump.get("Pod", "users-1");
+    let wait =
+        json!({"uid": replica["metadata"]["uid"], "since": drained, "until": until, "from": "b1"});
+    replica["metadata"]["annotations"] = json!({"quorate.dev/wait": wait.to_string()});
+    replica["metadata"]["creationTimestamp"] = json!(drained);
+    replica["spec"]["schedulerName"] = json!("quorate");
+    dump.0.push(json!({"apiVersion": "quorate.dev/v1alpha1", "kind": "DumpInfo", "time": drained}));
+    dump.ask("why shop/users-1").says("let the primary return first");
+}
+
+#[test]
 fn why_names_a_required_level_that_keeps_a_member_from_free_room() {
     let mut dump = beside_full_zone("");
     dump.0.push(json!({
