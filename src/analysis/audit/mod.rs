@@ -54,6 +54,7 @@ pub use field_change::{FieldChange, Operation};
 pub(crate) use gates::{Gate, add_fragile};
 pub use losses::{Loss, LossError};
 pub(crate) use losses::{if_lost, lost_hosts};
+pub(crate) use new_volumes::helpful_volume;
 pub use new_volumes::{data_loss, missing_volume};
 pub(crate) use obstacle::Obstacle;
 pub use pending::PendingMember;

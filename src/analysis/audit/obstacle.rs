@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::new_volumes::missing_volume;
+use super::new_volumes::helpful_volume;
 use super::pinned::is_pinned;
 use super::words;
 use crate::analysis::replay::{Progress, Replay};
 use crate::api::is_default_scheduler;
-use crate::framework::{Code, Framework, UNSUPPORTED_FIELDS};
+use crate::framework::{Code, UNSUPPORTED_FIELDS};
 use crate::model::{Str, counted};
 use crate::moves::{Members, crowded_members};
 use crate::placement::{GroupStanding, ZONE};
@@ -61,15 +61,15 @@ impl Obstacle {
             _ if new_volumes && let Err(blocker) = can_take_data(view, &member.pod) => {
                 blocker.into()
             }
-            _ => Self::of_refusals(replay.framework, &pod, &without, &wanted),
+            _ => Self::of_refusals(replay, &pod, &without, &wanted),
         })
     }
 
     /// Explains why `pod`, the replacement of a member, would not land on one of the `wanted`
     /// nodes.
-    fn of_refusals(filters: &Framework, pod: &PodInfo, view: &View<'_>, wanted: &NodeSet) -> Self {
+    fn of_refusals(replay: &Replay<'_>, pod: &PodInfo, view: &View<'_>, wanted: &NodeSet) -> Self {
         let name = &pod.key.name;
-        let filtered = filters.filter(pod, view).unwrap_or_default();
+        let filtered = replay.framework.filter(pod, view).unwrap_or_default();
         if let Some((plugin, status)) = &filtered.diagnosis.rejected {
             // Quorate's filters refuse pods with resource claims, but kube-scheduler may well place
             // this pod. So report that its next node is unknown.
@@ -120,7 +120,7 @@ impl Obstacle {
         } else {
             format!("{name} fits on no other node: {}", reasons.join(", "))
         };
-        Self { because, remedy: make_room(pod, view, wanted, &occupied).into() }
+        Self { because, remedy: make_room(replay, pod, view, wanted, &occupied).into() }
     }
 
     /// Converts the obstacle into one step of advice, whose text has both the remedy and the cause.
@@ -138,7 +138,13 @@ impl From<Blocker> for Obstacle {
 
 /// Returns advice on how to make room for the pod on the `wanted` nodes. `occupied` are the wanted
 /// nodes that refuse it only because of other pods.
-fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSet) -> Step {
+fn make_room(
+    replay: &Replay<'_>,
+    pod: &PodInfo,
+    view: &View<'_>,
+    wanted: &NodeSet,
+    occupied: &NodeSet,
+) -> Step {
     let nodes = view.nodes();
     let column = view.topology(&ZONE.into());
     let zones =
@@ -156,7 +162,8 @@ fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSe
     if wanted.iter().all(|node| nodes.info(node).is_not_ready()) {
         return Step::manual(format!("wait until the nodes{place} are ready again"));
     }
-    if let Some(volume) = missing_volume(view, pod, wanted).filter(|_| is_pinned(view, pod, wanted))
+    if is_pinned(view, pod, wanted)
+        && let Some(volume) = helpful_volume(replay, view, pod, wanted)
     {
         return Step::manual(volume);
     }

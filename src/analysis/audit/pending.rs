@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::new_volumes::missing_volume;
+use super::new_volumes::helpful_volume;
 use super::remedies::Remedies;
 use super::report::Remedy;
 use crate::analysis::replay::{Progress, Replay};
@@ -68,8 +68,7 @@ impl<'a> PendingMember<'a> {
             procedure.planned = procedure.planned.steered_to(&destination, &view);
             return Ok(procedure.advice());
         }
-        let open = replay.feasible_with_volumes(&successor, &view, &wanted);
-        if let Some(volume) = missing_volume(&view, pod, &open).filter(|_| !open.is_empty()) {
+        if let Some(volume) = helpful_volume(replay, &view, &successor, &wanted) {
             return Ok(vec![Step::manual(volume), self.procedure().deferred()]);
         }
 

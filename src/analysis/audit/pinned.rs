@@ -38,6 +38,6 @@ pub(crate) fn is_pinned(view: &View<'_>, pod: &PodInfo, outside: &NodeSet) -> bo
     found.into_iter().any(|volume| !is_reached_from_any(view, volume, outside))
 }
 
-pub(super) fn is_reached_from_any(view: &View<'_>, volume: &VolumeInfo, nodes: &NodeSet) -> bool {
+fn is_reached_from_any(view: &View<'_>, volume: &VolumeInfo, nodes: &NodeSet) -> bool {
     volume.affinity.is_none() || view.nodes_reaching(volume).intersection(nodes).next().is_some()
 }

@@ -93,7 +93,7 @@ pub(super) fn lost(
     // Suggest a backup only if the remaining members may not serve. If they do serve, their data is
     // newer than any backup.
     let groups = groups_of(question.view, &replay.domains, pod);
-    let restore = match groups.iter().any(|it| it.established.is_some() && !it.is_down()) {
+    let restore = match !groups.is_empty() && groups.iter().all(|it| !it.is_down()) {
         true => restore.to_owned(),
         false => format!("{restore}, or restore the data from a backup"),
     };
@@ -229,7 +229,8 @@ pub(super) fn replacement(
             let can_yield = matches!(
                 blocker,
                 Blocker::Reverted { .. } | Blocker::Paused(_) | Blocker::SmallerClaim { .. }
-            );
+            ) || (matches!(blocker, Blocker::NoBetterPlace(_))
+                && is_lost(question.view, pod));
             let other = can_yield.then(|| format!("{}, and ask again", blocker.remedy().text));
             let step = Step::manual(instead)
                 .adding(Label::Risk, [format!("do not replace the volume, because {blocker}")])

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::PlanQuestion;
 use super::planner::Moved;
 use super::trial::Trial;
-use crate::analysis::audit::{Obstacle, missing_volume};
+use crate::analysis::audit::{Obstacle, helpful_volume};
 use crate::analysis::replay::Replay;
 use crate::groups::{ETCD, GroupKey, PATRONI, Question};
 use crate::model::Str;
@@ -119,8 +119,7 @@ fn rebuild(
 
     let Some(to) = question.schedulers.steer(&successor, &view, &wanted, &NodeSet::default())
     else {
-        let open = replay.feasible_with_volumes(&successor, &view, &wanted);
-        let volume = missing_volume(&view, pod, &open).filter(|_| !open.is_empty());
+        let volume = helpful_volume(replay, &view, &successor, &wanted);
         let add = || format!("add a node{} in place of the lost one", that_has(pod));
         let remedy = volume.unwrap_or_else(add);
         let because = format!("{name} has lost its host, and fits on no other safe node");

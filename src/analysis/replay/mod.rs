@@ -138,17 +138,6 @@ impl<'a> Replay<'a> {
         self.framework.filter(pod, view).map(|filtered| filtered.feasible).unwrap_or_default()
     }
 
-    /// Returns those of `nodes` that would take `pod` if they had volumes for it.
-    pub(crate) fn feasible_with_volumes(
-        &self,
-        pod: &PodInfo,
-        view: &View<'_>,
-        nodes: &NodeSet,
-    ) -> NodeSet {
-        let without_claims = PodInfo { volumes: Arc::default(), ..pod.clone() };
-        self.feasible(&without_claims, view).into_iter().filter(|it| nodes.contains(*it)).collect()
-    }
-
     pub(crate) fn exposure(&self, progress: &Progress, key: &GroupKey) -> Exposure {
         GroupStanding::of(&progress.view(self.view), &self.domains, key)
             .map(|group| Exposure::of(&group, &self.domains))

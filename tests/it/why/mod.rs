@@ -10,6 +10,7 @@ mod room;
 mod rules;
 mod scores;
 mod sealed;
+mod static_volumes;
 mod stopped;
 mod updates;
 mod volumes;
