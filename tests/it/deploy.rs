@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::command::run;
 use crate::control_plane::{
-    Cluster, ControlPlane, Signal, borrow, free_port, get, node, pod, wait_for,
+    ACCOUNT, Cluster, ControlPlane, Signal, borrow, free_port, get, node, pod, wait_for,
 };
 use crate::storage::{
     BY_HAND, HOST, STAND_IN, create_claim, create_class, create_volume, from_claim,
@@ -22,8 +22,6 @@ const SOON: Duration = Duration::from_secs(60);
 const NAMESPACE: &str = "quorate-system";
 /// The namespace for pods of users.
 const DATABASES: &str = "db";
-/// The user name of the daemon in the API server.
-const ACCOUNT: &str = "system:serviceaccount:quorate-system:quorate";
 
 /// The objects that `kubectl apply -k deploy/` sends.
 struct Manifests {

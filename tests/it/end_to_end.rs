@@ -13,14 +13,12 @@ use serde_json::{Value, json};
 
 use crate::command::{program, refused, run, tested_presets};
 use crate::control_plane::{
-    ADMIN, AuditEntry, Cluster, ControlPlane, Options, Process, QUORATE, Signal, borrow, node, pod,
-    wait_for,
+    ACCOUNT, ADMIN, AuditEntry, Cluster, ControlPlane, Options, Process, QUORATE, Signal, borrow,
+    node, pod, wait_for,
 };
 
 const SOON: Duration = Duration::from_secs(60);
 const NAMESPACE: &str = "db";
-/// The user name of the daemon in the API server.
-const ACCOUNT: &str = "system:serviceaccount:quorate-system:quorate";
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
 
 /// A running daemon and the file with its recording.
@@ -79,13 +77,6 @@ fn bindings(plane: &ControlPlane) -> Vec<(String, String)> {
     bindings.into_iter().map(|entry| (entry.user, entry.name)).collect()
 }
 
-/// The requests of the daemon that were forbidden.
-fn forbidden(plane: &ControlPlane) -> Vec<AuditEntry> {
-    let mut entries = plane.audit();
-    entries.retain(|entry| entry.user == ACCOUNT && matches!(entry.code, 401 | 403));
-    entries
-}
-
 /// Checks that the requests on each node do not exceed what is allocatable.
 fn assert_no_overcommit(cluster: &Cluster, milli_cpu_per_pod: u64, milli_cpu_per_node: u64) {
     let mut taken: BTreeMap<String, u64> = BTreeMap::new();
@@ -142,7 +133,7 @@ fn quorate_binds_its_pods_beside_kube_scheduler_and_the_recording_replays() {
     let mut requests = plane.audit();
     requests.retain(|entry| entry.user == ACCOUNT);
     assert!(requests.iter().all(|entry| entry.user_agent == agent));
-    assert_eq!(forbidden(&plane).len(), 0, "{:?}", forbidden(&plane));
+    plane.assert_nothing_forbidden();
 
     let status = daemon.process.end(Signal::Term);
     assert_eq!(status.code(), Some(0));
@@ -238,7 +229,7 @@ fn recreated_and_deleted_pods_are_bound_at_most_once() {
     cluster.wait_until_bound(NAMESPACE, "last", SOON);
     let again = bindings(&plane).iter().filter(|(_, name)| name == "again").count();
     assert_eq!(again, 5);
-    assert_eq!(forbidden(&plane).len(), 0, "{:?}", forbidden(&plane));
+    plane.assert_nothing_forbidden();
 }
 
 #[test]
@@ -307,7 +298,7 @@ fn after_a_daemon_was_killed_each_pod_is_bound_once() {
     assert_eq!(all.len(), names.len(), "bound twice");
     assert!(all.len() > before, "nothing was bound after the restart");
     assert_no_overcommit(&cluster, 150, 4000);
-    assert_eq!(forbidden(&plane).len(), 0, "{:?}", forbidden(&plane));
+    plane.assert_nothing_forbidden();
     drop(again);
     // The first recording can end in the middle of a line.
     assert_eq!(replay(&daemon)["divergence"], Value::Null);

@@ -6,11 +6,12 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Node, Pod};
 use serde_json::json;
 
-use crate::control_plane::{ControlPlane, Process, QUORATE, Signal, borrow, node, pod, wait_for};
+use crate::control_plane::{
+    ACCOUNT, ControlPlane, Process, QUORATE, Signal, borrow, node, pod, wait_for,
+};
 
 const SOON: Duration = Duration::from_secs(60);
 const NAMESPACE: &str = "db";
-const ACCOUNT: &str = "system:serviceaccount:quorate-system:quorate";
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
 const ETCD: &str = "
 apiVersion: apps/v1

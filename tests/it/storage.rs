@@ -136,6 +136,5 @@ pub fn assert_sound(plane: &ControlPlane) {
     names.sort_unstable();
     names.dedup();
     assert_eq!(names.len(), all, "bound twice");
-    let forbidden: Vec<_> = entries.iter().filter(|e| matches!(e.code, 401 | 403)).collect();
-    assert!(forbidden.is_empty(), "{forbidden:?}");
+    plane.assert_nothing_forbidden();
 }

@@ -16,8 +16,6 @@ pub const NAMESPACE: &str = "db";
 pub const ROLES: &str = include_str!("../../../deploy/rbac.yaml");
 pub const HOLDS: &str = include_str!("../../../deploy/holds.yaml");
 pub const PRIORITY_CLASSES: &str = include_str!("../../../deploy/priorityclass.yaml");
-/// The user name of the daemon in the API server.
-pub const ACCOUNT: &str = "system:serviceaccount:quorate-system:quorate";
 /// The namespace of the daemon's ServiceAccount.
 pub const OWN_NAMESPACE: &str = "quorate-system";
 /// How long the last pods may take after the last fault: the longest back-off of watches, the lease

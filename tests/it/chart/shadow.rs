@@ -47,7 +47,7 @@ fn a_release_in_shadow_mode_compares_decisions_and_passes_the_check() {
         let mut results = metrics.lines().filter(|line| line.starts_with("quorate_shadow_pods"));
         results.any(|line| line.ends_with(" 1")).then_some(())
     });
-    assert!(plane.audit().iter().all(|entry| entry.code != 403));
+    plane.assert_nothing_forbidden();
 
     // No kubelet starts the replica, which is the only problem.
     create_replica(&cluster);

@@ -60,6 +60,8 @@ pub const CONTROLLERS: &str = "controllers";
 /// The ServiceAccount of Quorate's Deployment. It has no permissions until a test applies its
 /// roles.
 pub const QUORATE: &str = "quorate";
+/// The user name of `QUORATE` in the API server.
+pub const ACCOUNT: &str = "system:serviceaccount:quorate-system:quorate";
 
 /// A user with a token.
 #[derive(Clone, Debug)]
@@ -292,6 +294,20 @@ impl ControlPlane {
     /// `skip_audit`, in the order of their answers. An entry can appear a moment after the answer.
     pub fn audit(&self) -> Vec<AuditEntry> {
         audit::read(&apiserver::audit_log_path(self.workspace.path()), self.audit_start)
+    }
+
+    /// The requests of Quorate that were forbidden. Others are no fault: a test waits for a new
+    /// PriorityClass by being refused.
+    pub fn forbidden(&self) -> Vec<AuditEntry> {
+        let mut entries = self.audit();
+        entries.retain(|entry| entry.user == ACCOUNT && matches!(entry.code, 401 | 403));
+        entries
+    }
+
+    #[track_caller]
+    pub fn assert_nothing_forbidden(&self) {
+        let forbidden = self.forbidden();
+        assert!(forbidden.is_empty(), "{forbidden:?}");
     }
 
     /// Waits until the audit log has `count` matching entries, and returns them.

@@ -88,15 +88,27 @@ subjects: [{kind: ServiceAccount, name: quorate, namespace: quorate-system}]
     let forbidden = account.try_create(&node("n1").build()).unwrap_err();
     assert!(matches!(forbidden, kube::Error::Api(status) if status.is_forbidden()));
 
-    let ours = "system:serviceaccount:quorate-system:quorate";
     let refused = |verb: &str| {
         let wanted =
-            |entry: &AuditEntry| entry.user == ours && entry.verb == verb && entry.code == 403;
+            |entry: &AuditEntry| entry.user == ACCOUNT && entry.verb == verb && entry.code == 403;
         let entry = plane.wait_for_audit(1, SOON, wanted).remove(0);
         format!("{:?}/{}", entry.group, entry.resource)
     };
     assert_eq!(refused("list"), r#"""/nodes"#);
     assert_eq!(refused("create"), r#"""/nodes"#);
+}
+
+#[test]
+#[ignore = "needs the control plane"]
+fn only_requests_of_quorate_count_as_forbidden() {
+    let plane = borrow();
+    let classless = pod("default", "early").spec("priorityClassName", json!("missing")).build();
+    plane.cluster().try_create(&classless).unwrap_err();
+    plane.cluster_as(QUORATE).try_create(&node("n1").build()).unwrap_err();
+    plane.wait_for_audit(2, SOON, |entry| entry.code == 403);
+
+    let users: Vec<String> = plane.forbidden().into_iter().map(|entry| entry.user).collect();
+    assert_eq!(users, [ACCOUNT]);
 }
 
 #[test]

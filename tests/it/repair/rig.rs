@@ -12,7 +12,9 @@ use serde_json::{Value, json};
 use super::quorums::{DATABASE, QuorumWatch, Seen, is_ready};
 use crate::chart::objects;
 use crate::command::quorate;
-use crate::control_plane::{Application, Cluster, ControlPlane, Options, Process, node, wait_for};
+use crate::control_plane::{
+    ACCOUNT, Application, Cluster, ControlPlane, Options, Process, node, wait_for,
+};
 use crate::storage::{HOST, STAND_IN, ZONE, claim_spec};
 
 pub const TIMEOUT: Duration = Duration::from_secs(240);
@@ -30,7 +32,6 @@ pub const REPAIR: &str = "repair.enabled=true";
 pub const SAFE: &[&str] = &["abc"];
 
 const MOVES: &str = "/apis/quorate.dev/v1alpha1/moves";
-const ACCOUNT: &str = "system:serviceaccount:quorate-system:quorate";
 const CPUS_PER_NODE: usize = 4;
 
 pub struct Rig {
@@ -195,8 +196,8 @@ impl Rig {
 
         assert_eq!(seen.losses, [""; 0], "these members took a quorum with them");
         assert!(moves.iter().all(|[_, phase, _]| phase != "Failed"), "{moves:#?}");
+        self.plane.assert_nothing_forbidden();
         for entry in self.plane.audit() {
-            assert!(entry.user != ACCOUNT || entry.code != 403, "{entry:?}");
             assert!(entry.verb != "delete" || entry.resource != "persistentvolumeclaims");
         }
         seen

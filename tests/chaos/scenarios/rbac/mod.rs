@@ -11,8 +11,8 @@ use k8s_openapi::api::core::v1::Pod;
 use serde::Serialize;
 
 use super::daemon::Daemon;
-use super::stage::{ACCOUNT, NAMESPACE, Stage};
-use crate::control_plane::{AuditEntry, ControlPlane, QUORATE, Signal, wait_for};
+use super::stage::{NAMESPACE, Stage};
+use crate::control_plane::{ACCOUNT, AuditEntry, ControlPlane, QUORATE, Signal, wait_for};
 use permissions::{Permission, Roles};
 
 const NODES: u32 = 2;

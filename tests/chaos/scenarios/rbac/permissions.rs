@@ -6,8 +6,8 @@ use k8s_openapi::api::authorization::v1::SubjectAccessReview;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::super::stage::{ACCOUNT, ROLES};
-use crate::control_plane::{AuditEntry, Cluster};
+use super::super::stage::ROLES;
+use crate::control_plane::{ACCOUNT, AuditEntry, Cluster};
 
 /// A verb of a rule.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
