@@ -126,12 +126,16 @@ impl Scheduler {
         let Some((answer, queued)) = extenders.answers.get(uid).zip(self.queue.get(uid)) else {
             return;
         };
-        // Keep one retry timer per pod. Otherwise each attempt caused by an event would add one.
-        let record = self.pending.records.get_mut(uid).filter(|record| record.asks_again <= now);
         let may_help = !answer.refused.is_empty() || queued.rejectors.contains(EXTENDERS);
-        if let Some(record) = record.filter(|_| may_help) {
-            record.asks_again = now.plus(self.queue.backoff(queued.attempts.max(1)));
-            self.queue.retry_at(uid, record.asks_again);
+        // If no node was refused or left out, one has got room while the question was open.
+        let is_outdated = answer.refused.is_empty() && answer.accepted.len() < nodes::NODES_MAX;
+        let attempts = if is_outdated { 1 } else { queued.attempts.max(1) };
+        let due = now.plus(self.queue.backoff(attempts));
+        let Some(record) = self.pending.records.get_mut(uid) else { return };
+        // Set no timer behind an earlier one, or each attempt caused by an event would add one.
+        if may_help && (record.asks_again <= now || due < record.asks_again) {
+            record.asks_again = due;
+            self.queue.retry_at(uid, due);
         }
     }
 

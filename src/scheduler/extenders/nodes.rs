@@ -18,7 +18,7 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::waiting::{closed_nodes, is_about_to_open};
 
 /// The most nodes in a request. kube-scheduler sends 500 of 5,000, and TopoLVM reads up to 10 MiB.
-const NODES_MAX: usize = 500;
+pub(super) const NODES_MAX: usize = 500;
 
 impl Scheduler {
     /// The nodes for the first request to extenders: those on which the pod fits now.

@@ -8,6 +8,7 @@ use super::site::{MINUTE, Site, host, member, ready};
 use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
 use crate::api::MovePhase;
 use crate::config::{SchedulerConfiguration, resolve};
+use crate::model::PodKey;
 use crate::placement::ZONE;
 use crate::plugins::registry;
 use crate::scheduler::{Event, Op, Outcome, RepairOp, RepairSettings, Reply};
@@ -241,4 +242,25 @@ fn an_ordered_volume_keeps_its_node_while_the_watch_lags_and_the_answer_expires(
         site.pass(SECOND);
     }
     assert_eq!(&*site.node_of("db-0"), "a1");
+}
+
+#[test]
+fn a_node_that_gets_room_during_the_last_question_is_offered_without_a_long_back_off() {
+    let mut site = extend(Site::with_one_node("2"), &[Value::Null]);
+    site.add_node(host("b1", "1"));
+    site.set(pod("low").requests(&[("cpu", "1")]).priority(-1).on("b1"));
+    site.set(pod("large").requests(&[("cpu", "2")]).on("a1"));
+    site.set(pod("late").scheduler_name("quorate").requests(&[("cpu", "2")]));
+    site.pass(30 * MINUTE);
+    site.loses = |op| matches!(op, Op::Repair(RepairOp::Consult { .. }));
+    site.pass(5 * MINUTE);
+    assert_eq!(questions(&site).last().unwrap(), "b1");
+
+    site.loses = |_| false;
+    let gone = site.api.delete(&PodKey::new("default", "large")).unwrap();
+    site.see(gone);
+    let question = site.lost.remove(0);
+    site.carry_out(&question);
+    site.pass(2 * SECOND);
+    assert_eq!(site.node_of("late"), "a1");
 }
