@@ -7,9 +7,9 @@
 
 use std::time::Duration;
 
-use super::HoldState;
+use super::{HoldSettings, HoldState};
 use crate::api::own_pod::OwnPodKind;
-use crate::model::Instant;
+use crate::model::{Instant, PodKey};
 use crate::plugins::demands::{Demand, demands};
 use crate::plugins::eligibility::RequiredNodeAffinity;
 use crate::scheduler::Scheduler;
@@ -59,7 +59,7 @@ impl Scheduler {
             report_failure(OwnPodKind::Hold, member, &cause, &mut self.binder.calls, now);
             holds.raises_from = now.plus(REFUSAL_PAUSE);
         }
-        let has_class = holds.settings.as_ref().is_some_and(|set| !set.priority_class.is_empty());
+        let Some(HoldSettings { namespace, priority_class, .. }) = &holds.settings else { return };
         let changes = holds.changes;
         let view = &self.cache.snapshot.view();
 
@@ -67,14 +67,18 @@ impl Scheduler {
         {
             let is_due = |raise: Raise| raise.next_look(changes).is_some_and(|due| due <= now);
             let has_failed = matches!(hold.state, HoldState::Failed(_));
-            let is_paused = !has_class || (now < holds.raises_from && !hold.is_raised());
+            let is_paused =
+                priority_class.is_empty() || (now < holds.raises_from && !hold.is_raised());
             if has_failed || is_paused {
                 hold.raise = None;
             } else if hold.raise.is_none_or(is_due) {
                 let member = hold.latest_pod(&self.cache);
                 let node = view.nodes().find(&hold.room.node);
                 // A change needs a new pod, so let the present one get its node back first.
-                let can_try = hold.raise.is_none() || hold.kept_since.is_some() || hold.is_raised();
+                let present = self.keeper.get(&PodKey::new(namespace.clone(), &*hold.pod_name));
+                let is_new = hold.raise.is_none()
+                    && present.is_none_or(|pod| !pod.nominated_node.is_empty());
+                let can_try = is_new || hold.kept_since.is_some() || hold.is_raised();
                 let node = node.filter(|_| can_try && !hold.is_displaced);
                 let is_raised = node.is_some_and(|it| can_raise(member, it, view, &self.rivals));
                 let pause = if hold.is_raised() && !is_raised { LOWERED_FOR } else { LOOK_PAUSE };

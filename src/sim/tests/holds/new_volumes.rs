@@ -323,15 +323,23 @@ fn the_selected_node_stays_held_while_it_lacks_the_label_by_which_it_reaches_the
 
 #[test]
 fn a_hold_gets_its_node_back_with_one_call() {
-    let mut site = waiting_for_volume(|_| false);
-    site.add_node(host("b1", "2"));
-    site.set(rival("important", "2").priority(100).on("a1"));
-    site.deliver_zonal();
-    site.pass(MINUTE);
-    site.loses = is_creation;
-    site.set(rival("important", "2").priority(100).on("a1").terminating());
-    site.pass(SECOND);
-    assert_eq!(site.held_nodes(), ["a1"]);
+    for has_new_leader in [false, true] {
+        let mut site = waiting_for_volume(|_| false);
+        site.add_node(host("b1", "2"));
+        site.set(rival("important", "2").priority(100).on("a1"));
+        site.deliver_zonal();
+        site.pass(MINUTE);
+        site.loses = is_creation;
+        site.set(rival("important", "2").priority(100).on("a1").terminating());
+        if has_new_leader {
+            site.taint("a1");
+            let gone = site.api.delete(&PodKey::new("default", "important")).unwrap();
+            site.see(gone);
+            site.change_leader();
+        }
+        site.pass(SECOND);
+        assert_eq!(site.held_nodes(), ["a1"], "{has_new_leader}");
+    }
 }
 
 #[test]
