@@ -61,10 +61,19 @@ impl World<'_> {
             Ok(version) => Outcome::Applied(Some(version).filter(|version| !version.is_empty())),
             Err(code) => Outcome::Refused { code, retry_after: None },
         };
+        // The API server answers a creation with the pod.
+        let created = match (op, &outcome) {
+            (
+                RepairOp::CreatePlaceholder { pod, .. } | RepairOp::CreateHold { pod, .. },
+                Outcome::Applied(_),
+            ) => self.pod(pod).cloned().map(Box::new),
+            _ => None,
+        };
         match call.fate {
             CallFate::Lost => {}
             CallFate::Hidden => self.hide(call),
-            _ => self.reply(call, outcome, None),
+            CallFate::Corrupt => self.reply(call, outcome, None),
+            _ => self.reply(call, outcome, created),
         }
     }
 

@@ -5,7 +5,8 @@
 //!  ordered ─▶ created ─▶ in the watch ─▶ nominated or marked unschedulable ─▶ cancelled ─▶ deleted
 //! ```
 //!
-//! Each API call is derived from the observed state of the pod, and is safe to repeat.
+//! Each API call is derived from the observed state of the pod, and is safe to repeat. A hold is
+//! nominated as soon as its creation is answered, but counts as set only once it is in the watch.
 
 mod losses;
 mod manifest;
@@ -129,6 +130,7 @@ impl Keeper {
                     }
                     let mut shown = ShownPod::new(kind, pod, known);
                     shown.is_adopted = shown.is_adopted || self.created.contains(&key);
+                    shown.is_in_doubt |= self.wanted.get(&key).is_some_and(|it| it.is_in_doubt);
                     self.shown.insert(key, shown);
                     return Some(kind);
                 }

@@ -79,7 +79,12 @@ pub(super) struct WantedPod {
     pub failing_since: Option<Instant>,
     /// Whether a binding waits for this hold's next renewal. Such a renewal is not rate-limited.
     pub is_renewal_awaited: bool,
+    /// Whether a nomination without an answer might still land. The pod may not be shown yet.
+    pub is_in_doubt: bool,
     creation: RepairOp,
+    /// The uid in the reply to the creation, until the watch shows the pod. It lets a hold get its
+    /// node while the watch lags.
+    unseen_uid: Option<Str>,
     refreshed: Instant,
     /// The last API call, and the earliest time to repeat it.
     last: Option<(Step, Instant)>,
@@ -117,7 +122,9 @@ impl WantedPod {
             flaw: None,
             failing_since: None,
             is_renewal_awaited: false,
+            is_in_doubt: false,
             creation,
+            unseen_uid: None,
             refreshed: Instant::default(),
             last: None,
             calls: 0,
@@ -141,6 +148,7 @@ impl WantedPod {
 
     /// Updates `state` from the observed pod `shown`, which is None if no pod has been observed.
     pub(super) fn refresh(&mut self, shown: Option<&ShownPod>, now: Instant) {
+        self.unseen_uid.take_if(|_| shown.is_some());
         if let Some(flaw) = self.flaw {
             return self.fail(flaw.into());
         }
@@ -193,7 +201,8 @@ impl WantedPod {
         }
 
         let pod = self.order.key.clone();
-        let uid = shown.map(|pod| pod.uid.clone()).unwrap_or_default();
+        let uid = shown.map(|pod| &pod.uid).or(self.unseen_uid.as_ref());
+        let uid = uid.cloned().unwrap_or_default();
         match step {
             Step::Create => Op::Repair(self.creation.clone()),
             Step::Nominate => {
@@ -256,6 +265,14 @@ impl WantedPod {
             (Step::Create, Answer::Settled) => _ = self.answered.get_or_insert_default(),
             _ => {}
         }
+        match (step, &reply.outcome) {
+            (Step::Create, _) => {
+                self.unseen_uid = reply.pod.as_ref().map(|pod| pod.metadata.uid.clone());
+            }
+            (_, Outcome::Refused { code: 404 | 409 | 422, .. }) => self.unseen_uid = None,
+            (Step::Nominate, Outcome::Unknown) => self.is_in_doubt = true,
+            _ => {}
+        }
         if self.last.is_none_or(|(last, _)| last != step) {
             return;
         }
@@ -307,7 +324,10 @@ impl WantedPod {
     }
 
     fn missing_step(&self, shown: Option<&ShownPod>) -> Option<Step> {
-        let Some(pod) = shown else { return Some(Step::Create) };
+        let Some(pod) = shown else {
+            let can_nominate = self.unseen_uid.is_some() && !self.order.nominated_node.is_empty();
+            return Some(if can_nominate { Step::Nominate } else { Step::Create });
+        };
         match self.order.kind {
             _ if pod.is_spent || pod.is_deleted => Some(Step::Remove),
             OwnPodKind::Hold => {

@@ -6,10 +6,24 @@ use serde_json::json;
 
 use super::rivals::{rival, unschedulable};
 use super::{SECOND, events, holds, is_creation, with_disk};
+use crate::api::Pod;
+use crate::model::PodKey;
 use crate::scheduler::{Op, Outcome, RepairOp, Reply};
-use crate::sim::tests::site::{MINUTE, Site, member};
+use crate::sim::tests::site::{HOLDS, MINUTE, Site, member};
 
 const NO_WEBHOOK: (u16, &str) = (424, "failed calling webhook");
+
+impl Site {
+    /// Carries out and answers the lost creation of the only hold, which the watch does not show.
+    pub(super) fn create_unseen(&mut self) -> Pod {
+        let creation = self.lost.remove(0);
+        self.api.call(&creation.op);
+        let pod = self.api.pods().find(|it| it.metadata.namespace == HOLDS).unwrap().clone();
+        let outcome = Outcome::Applied(Some(pod.metadata.resource_version.clone()));
+        self.answer(Reply { pod: Some(Box::new(pod.clone())), ..Reply::new(creation.id, outcome) });
+        pod
+    }
+}
 
 fn creations(site: &Site) -> usize {
     site.calls.iter().filter(|op| is_creation(op)).count()
@@ -149,4 +163,22 @@ fn a_hold_that_a_webhook_has_shrunk_is_reported() {
     let told = events(&site, "HoldFailed");
     assert!(matches!(told[..], [text] if text.contains("lowered the requests")), "{told:?}");
     assert_eq!(site.ordered_volumes(), ["data-0 a1"]);
+}
+
+#[test]
+fn a_hold_gets_its_node_before_the_watch_shows_it() {
+    for is_deleted in [false, true] {
+        let mut site = Site::with_one_node("4");
+        site.loses = is_creation;
+        site.set(with_disk(0));
+        site.pass(SECOND);
+        site.loses = |_| false;
+        let pod = site.create_unseen();
+        if is_deleted {
+            site.api.delete(&PodKey::new(HOLDS, pod.metadata.name));
+        }
+        site.pass(SECOND);
+        assert_eq!(holds(&site), ["db-0 a1 Volume"], "{is_deleted}");
+        assert_eq!(creations(&site), 1 + usize::from(is_deleted));
+    }
 }

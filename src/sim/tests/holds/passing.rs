@@ -105,4 +105,18 @@ fn a_pod_that_an_earlier_call_could_still_change_is_not_passed_on() {
     site.answer(Reply::new(nomination.id, Outcome::Unknown));
     site.pass_selecting(3);
     check("no answer", site);
+
+    let mut site = Site::with_one_node("8");
+    site.add_node(host("b1", "8"));
+    site.loses = |op| is_creation(op) || matches!(op, Op::Nominate { .. });
+    site.set(with_disk(0).node_selector(&[(HOST, "a1")]));
+    site.pass(SECOND / 10);
+    let unseen = site.create_unseen();
+    site.pass(SECOND / 10);
+    site.loses = |_| false;
+    let nomination = site.lost.pop().unwrap();
+    site.answer(Reply::new(nomination.id, Outcome::Unknown));
+    site.see(Event::upsert(unseen));
+    site.pass_selecting(3);
+    check("no answer before the watch shows the pod", site);
 }
