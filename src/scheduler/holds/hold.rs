@@ -51,6 +51,8 @@ pub(super) struct Hold {
     stand_in: Option<Arc<PodInfo>>,
     /// Whether other pods have taken the room, and the hold has not got it back.
     pub is_displaced: bool,
+    /// Whether the member waits for its volume, and no longer fits beside the pods on the node.
+    pub is_crowded_out: bool,
     /// Whether the member's next pod, which does not exist yet, might use another scheduler.
     pub may_lose_heir: bool,
     pub pod_name: Str,
@@ -86,6 +88,7 @@ impl Hold {
             proven_quota: None,
             stand_in: None,
             unclaimed_since: None,
+            is_crowded_out: false,
             may_lose_heir: false,
             pod_name,
             state: HoldState::Pending,
@@ -149,7 +152,7 @@ impl Hold {
         }
         if self.is_counted() || self.has_heir_on_node(cache) {
             self.look = None;
-            return Barrier::Full;
+            return if self.is_crowded_out { Barrier::Unneeded } else { Barrier::Full };
         }
         let is_due = self.next_look(changes).is_some_and(|due| due <= now);
         if let Some(look) = self.look.as_ref().filter(|_| !is_due) {
@@ -216,7 +219,7 @@ impl Hold {
     /// Whether the held node has room for both the member and `others`: now, and after the pods
     /// that preempt there have replaced their victims. At a new volume, only the pods count that
     /// are sure to stay, because the room of the others can be free at any moment.
-    fn fits_beside(&self, others: &[Arc<PodInfo>], cache: &Cache) -> bool {
+    pub(super) fn fits_beside(&self, others: &[Arc<PodInfo>], cache: &Cache) -> bool {
         let view = cache.snapshot.view();
         let is_at_volume = self.volume_until.is_some();
         let Some(node) = view.nodes().find_present(&self.room.node) else { return is_at_volume };
@@ -286,16 +289,17 @@ pub(super) fn follow<'a>(
 /// A restarting or waiting member gets room only if it still fits, or two holds would block each
 /// other from the last free place. Higher priorities go first, and among equals, members with a
 /// pending pod. One that has already lost its room goes later, or it would take that of another. So
-/// does one with a new volume, which has no data. Of two such holds, the older one goes first. Last
-/// comes one that only waits for a safer node.
+/// does one with a new volume, which has no data. Of two such holds, the older one goes first. Then
+/// comes one that waits for the node to open, and last one that only waits for a safer node.
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
     holds.sort_by_cached_key(|hold| {
         let at_volume = hold.volume_until.map(|_| hold.since);
         let yields = hold.room.properties().is_fallback && at_volume.is_none();
+        let has_choice = hold.room.properties().awaits_node && at_volume.is_none();
         let rank = Reverse(hold.model.template.priority);
         let is_gone = hold.heir(cache).is_none();
-        (yields, rank, at_volume.is_some(), hold.is_displaced, is_gone, at_volume)
+        (yields, rank, has_choice, at_volume.is_some(), hold.is_displaced, is_gone, at_volume)
     });
 
     let mut counted: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();

@@ -230,6 +230,7 @@ impl Scheduler {
         let mut table = std::mem::take(&mut self.holds.table);
         for hold in table.values_mut() {
             hold.volume_until = self.follow_volume(hold, now);
+            hold.is_crowded_out = self.is_crowded_out(hold);
             hold.may_lose_heir = hold.room.properties().awaits_controller
                 && hold.heir(&self.cache).is_none()
                 && self.next_scheduler(&hold.model) != NextScheduler::Quorate;

@@ -63,6 +63,15 @@ impl Scheduler {
         let end = seen.max(stated).unwrap_or(hold.since.plus(LONG_WAIT));
         (is_tied && now < end).then_some(end)
     }
+
+    /// Whether a member has lost its room while its volume is created. Its binding notices that
+    /// only once the volume exists. Before the order, the binding checks the room itself.
+    pub(super) fn is_crowded_out(&self, hold: &Hold) -> bool {
+        let waits = |uid: &str| self.binder.has(uid) && self.binder.securing(uid).is_none();
+        hold.volume_until.is_some()
+            && hold.heir(&self.cache).is_some_and(|pod| waits(&pod.uid))
+            && !hold.fits_beside(&[], &self.cache)
+    }
 }
 
 /// Whether a pod has or is getting a volume at `node`. A deleted node counts, and so does the one

@@ -199,6 +199,38 @@ fn a_hold_loses_only_its_nomination_while_the_member_does_not_fit() {
 }
 
 #[test]
+fn a_hold_keeps_nobody_waiting_if_the_room_is_lost_while_the_volume_is_created() {
+    let mut site = waiting_for_volume(|_| false);
+    site.set(rival("important", "2").priority(100).on("a1"));
+    site.pass(SECOND);
+    site.set(app("small", "1"));
+    site.pass(5 * SECOND);
+    assert_eq!(holds(&site), ["db-0  Volume"]);
+    assert_eq!(site.shown_on("web", "small"), "a1");
+
+    site.set(app("batch", "2"));
+    site.delete("important");
+    site.pass(10 * SECOND);
+    site.deliver_zonal();
+    site.pass(5 * SECOND);
+    assert_eq!((site.shown_on("default", "db-0"), site.shown_on("web", "batch")), ("a1", ""));
+}
+
+#[test]
+fn a_member_that_waits_for_the_node_to_open_does_not_take_the_room_at_a_new_volume() {
+    let mut site = waiting_for_volume(|_| false);
+    site.close("a1", CORDONED, 0);
+    site.deliver_zonal();
+    site.set(with_disk(1));
+    site.pass(5 * SECOND);
+    assert_eq!(holds(&site), ["db-0 a1 Volume", "db-1 a1 Start"]);
+
+    site.set(rival("pinned", "5").on("a1"));
+    site.pass(SECOND);
+    assert_eq!(holds(&site), ["db-0 a1 Volume", "db-1  Start"]);
+}
+
+#[test]
 fn a_hold_gets_its_node_back_although_the_reply_to_the_withdrawal_is_lost() {
     let mut site = waiting_for_volume(|_| false);
     site.loses = |op| matches!(op, Op::Nominate { node, .. } if node.is_empty());

@@ -300,7 +300,8 @@ fn a_hold_is_not_raised_where_its_member_no_longer_fits() {
     site.set(rival("agent", "2").on("a1"));
     site.add_node(host("a2", "8"));
     site.pass(5 * SECOND);
-    assert_eq!(site.barriers(), [0]);
+    let holds = site.api.pods().filter(|pod| pod.metadata.namespace == HOLDS);
+    assert_eq!(holds.map(api::Pod::priority).collect::<Vec<_>>(), [0]);
 }
 
 #[test]
