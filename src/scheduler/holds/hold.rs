@@ -49,6 +49,8 @@ pub(super) struct Hold {
     proven_quota: Option<Resources>,
     /// A copy of the member, nominated in the snapshot so that Quorate leaves the room free.
     stand_in: Option<Arc<PodInfo>>,
+    /// The copy that has left the snapshot, until the pods that it kept waiting are tried again.
+    pub freed: Option<Arc<PodInfo>>,
     /// Whether other pods have taken the room, and the hold has not got it back.
     pub is_displaced: bool,
     /// Whether the member waits for its volume, and no longer fits beside the pods on the node.
@@ -87,6 +89,7 @@ impl Hold {
             vacant_since: None,
             proven_quota: None,
             stand_in: None,
+            freed: None,
             unclaimed_since: None,
             is_crowded_out: false,
             may_lose_heir: false,
@@ -255,9 +258,10 @@ impl Hold {
         }
     }
 
-    /// Removes the pod that reserves the room in the snapshot. Returns it if that has freed room.
-    pub(super) fn uncount(&mut self, snapshot: &mut Snapshot) -> Option<Arc<PodInfo>> {
-        self.stand_in.take().filter(|pod| snapshot.withdraw_nomination(&pod.uid))
+    /// Removes the pod that reserves the room in the snapshot.
+    pub(super) fn uncount(&mut self, snapshot: &mut Snapshot) {
+        let withdrawn = self.stand_in.take().filter(|pod| snapshot.withdraw_nomination(&pod.uid));
+        self.freed = withdrawn.or(self.freed.take());
     }
 }
 
@@ -318,6 +322,9 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
             others.extend(heir.filter(|it| hold.is_on_node(&it.uid, &cache.snapshot)).cloned());
         }
         hold.set_counted(is_counted, &mut cache.snapshot);
+        if is_counted || hold.has_heir_on_node(cache) {
+            hold.freed = None;
+        }
     }
 }
 

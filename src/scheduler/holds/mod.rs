@@ -266,6 +266,8 @@ impl Scheduler {
     /// Requests the hold pods that are needed now. Returns when to call again.
     pub(super) fn order_holds(&mut self, now: Instant) -> Option<Instant> {
         self.count_holds();
+        let freed = self.holds.table.values_mut().filter_map(|hold| hold.freed.take());
+        freed.collect::<Vec<_>>().iter().for_each(|pod| self.wake_after_removal(pod, now));
         self.decide_raises(now);
         let framework = self.frameworks.values().next()?;
         let due = self.holds.order_pods(&mut self.keeper, &self.cache, framework, now);
@@ -282,9 +284,8 @@ impl Scheduler {
 
     fn end_hold(&mut self, key: &HoldKey, now: Instant) -> Option<Hold> {
         let mut hold = self.holds.table.remove(key)?;
-        if let Some(pod) = hold.uncount(&mut self.cache.snapshot) {
-            self.wake_after_removal(&pod, now);
-        }
+        hold.uncount(&mut self.cache.snapshot);
+        hold.freed.take().iter().for_each(|pod| self.wake_after_removal(pod, now));
         Some(hold)
     }
 }

@@ -146,6 +146,23 @@ fn a_hold_keeps_no_room_in_which_its_member_does_not_fit() {
 }
 
 #[test]
+fn a_pod_of_quorate_gets_the_room_in_which_a_member_no_longer_fits() {
+    let mut site = Site::with_one_node("2");
+    site.add_local_disk(0, "a1");
+    site.set(with_disk(0).on("a1"));
+    site.pass(SECOND);
+    site.remove("db-0");
+    site.set(with_disk(0).uid("successor").gate("example.com/later"));
+    site.set(pod("small").scheduler_name("quorate").requests(&[("cpu", "1")]));
+    site.pass(SECOND);
+    assert_eq!(site.node_of("small"), "");
+
+    site.set(web("pinned", "a1"));
+    site.pass(2 * SECOND);
+    assert_eq!(site.node_of("small"), "a1");
+}
+
+#[test]
 fn a_hold_ends_soon_unless_a_successor_can_use_it() {
     let check = |case: &str, pod: Option<PodBuilder>, expected: usize| {
         let mut site = stopping("3");
