@@ -5,6 +5,7 @@ mod behind;
 mod extenders;
 mod histories;
 mod holds;
+mod lost_writes;
 mod neighbours;
 mod new_databases;
 mod one_answer;
