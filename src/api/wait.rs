@@ -23,6 +23,9 @@ pub(crate) struct WaitRecord {
     pub uid: Str,
     pub since: Timestamp,
     pub until: Timestamp,
+    /// From when the long wait counts, if that is later than `since`.
+    #[serde(default, rename = "longSince", skip_serializing_if = "Option::is_none")]
+    pub long_since: Option<Timestamp>,
     /// The node of the member's previous pod, if it is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<Str>,
@@ -69,10 +72,20 @@ impl NodeRefusal {
 }
 
 impl WaitRecord {
-    /// None if the pod has never waited, or its annotation is invalid.
+    /// None if the pod has no valid annotation of its own.
     pub(crate) fn of(pod: &Pod) -> Option<Self> {
         let text = pod.metadata.annotations.get(WAIT).filter(|text| text.len() <= BYTES_MAX)?;
         serde_json::from_str(text).ok().filter(|record: &Self| record.uid == pod.metadata.uid)
+    }
+
+    /// Whether Quorate has kept the pod from a node. A pod that fits nowhere gets a record only to
+    /// store the refusal of an autoscaler, and such a record ends when it begins.
+    pub(crate) fn is_wait(&self) -> bool {
+        self.since < self.until
+    }
+
+    pub(crate) fn start_of_long_wait(&self) -> Timestamp {
+        self.long_since.unwrap_or(self.since)
     }
 
     /// The value of the annotation.

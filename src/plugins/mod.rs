@@ -7,6 +7,7 @@ pub(crate) mod drivers;
 pub mod eligibility;
 mod floats;
 pub(crate) mod growth;
+pub(crate) mod new_members;
 mod new_nodes;
 pub(crate) mod node_needs;
 pub(crate) mod passing;

@@ -195,7 +195,11 @@ impl Scheduler {
                 self.clear_outranked_nominations(&pod, now);
             }
             // Most updates change only parts of the status that matter to no other pod.
-            PodChange::Updated { old, new } if !new.concerns_others(&old) => {}
+            PodChange::Updated { old, new } if !new.concerns_others(&old) => {
+                if new.ready && !old.ready {
+                    self.review_waits_behind(&new);
+                }
+            }
             PodChange::Updated { old, new } => {
                 if new.terminating {
                     if !old.terminating {

@@ -69,10 +69,12 @@ impl Scheduler {
         now: Instant,
     ) {
         let view = self.cache.snapshot.view();
+        let awaited = wait.describe_siblings().unwrap_or_else(|| {
+            format!("{}, which is safer for its database", wait.room.describe(pod, &view))
+        });
         let message = format!(
-            "waiting until {} for {}, which is safer for its database. To end the wait, {}.",
+            "waiting until {} for {awaited}. To end the wait, {}.",
             wait.record.until,
-            wait.room.describe(pod, &view),
             wait.how_to_end(pod, &view),
         );
         let safer = wait.room.all_nodes();
@@ -102,6 +104,18 @@ impl Scheduler {
         let own = groups.of_known(&pod.uid).iter().filter_map(|member| groups.get(&member.key));
         for uid in own.flat_map(|group| group.waiting.keys()) {
             if self.pending.wait_of(uid).is_some() || self.pending.ask_of(uid).is_some() {
+                self.queue.retry(uid);
+            }
+        }
+    }
+
+    /// Retries the members that let `pod` go first, when it is ready or has found no node. No filter
+    /// would retry them for that.
+    pub(super) fn review_waits_behind(&mut self, pod: &PodInfo) {
+        let groups = self.cache.snapshot.groups();
+        let own = groups.of_known(&pod.uid).iter().filter_map(|member| groups.get(&member.key));
+        for uid in own.flat_map(|group| group.waiting.keys()) {
+            if self.pending.wait_of(uid).is_some_and(|wait| wait.ahead.contains(&pod.key.name)) {
                 self.queue.retry(uid);
             }
         }

@@ -69,6 +69,7 @@ impl Scheduler {
             more => format!("{own} {more}"),
         };
         self.report_pending(pod, &message, None, now);
+        self.review_waits_behind(pod);
         let mut rejectors = diagnosis.unschedulable_plugins();
         rejectors.extend(help.rejectors);
         match help.found {

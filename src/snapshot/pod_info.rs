@@ -185,6 +185,11 @@ impl PodInfo {
         self.template.is_unready_from_start || (self.starting && !self.unready && !self.ready)
     }
 
+    /// Whether Quorate has kept this pod from a node on which it fitted.
+    pub(crate) fn has_waited(&self) -> bool {
+        self.template.wait.as_deref().is_some_and(WaitRecord::is_wait)
+    }
+
     /// Returns when the kubelet accepted the pod (`status.startTime`), if it has.
     pub(crate) fn start_time(&self) -> Option<jiff::Timestamp> {
         jiff::Timestamp::from_second(self.started.into()).ok().filter(|_| self.started < u32::MAX)

@@ -294,6 +294,7 @@ impl<'a> View<'a> {
                 other.template.priority >= pod.template.priority
                     && other.uid != pod.uid
                     && other.key != pod.key
+                    && !self.overlay.removed.contains(&other.uid)
             });
             // Keep one pod of each name. In a dump, a member and the pod that holds room for it can
             // both be nominated for this node under the member's name.

@@ -9,6 +9,7 @@
 //! successor, the commands and the simulators agree. The other files collect the facts from which
 //! [`rule`] decides.
 
+mod ahead;
 mod landing;
 mod need;
 mod room;
@@ -17,11 +18,14 @@ mod start;
 mod storage;
 mod words;
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 
+use self::ahead::Ahead;
+pub(crate) use self::ahead::is_behind;
 pub(crate) use self::landing::{Landing, TieBreaker};
-use self::need::Ahead;
-pub(crate) use self::need::{is_behind, is_needed, may_have_run, new_until};
+pub(crate) use self::need::is_needed;
 pub(crate) use self::room::{Obstacle, Room, closed_nodes, is_about_to_open, without_new_claims};
 use self::rule::Facts;
 pub(crate) use self::rule::{LONG_WAIT, SHORT_WAIT};
@@ -31,6 +35,7 @@ use crate::api::wait::{NodeRefusal, WaitRecord};
 use crate::framework::Framework;
 use crate::model::{CLOSED_KEY, Str};
 use crate::placement::FailureDomains;
+pub(crate) use crate::plugins::new_members::{may_have_run, new_until};
 use crate::plugins::usable::new_claims;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
@@ -75,8 +80,12 @@ pub(crate) struct Wait {
     pub instead: NodeIndex,
     /// No sibling that is up to date works, so writes would be lost if the member took over.
     pub is_behind: bool,
-    /// A sibling that restarts may need the room on `instead`, so the member must not hold it.
+    /// The pods of the siblings that it lets become ready first, because they may have newer writes.
+    pub ahead: BTreeSet<Str>,
+    /// Such a sibling may need the room on `instead`, so the member must not begin to hold it.
     pub yields_room: bool,
+    /// Such a sibling needs the room that the member already holds on these nodes.
+    pub gives_up: NodeSet,
     /// When to decide again, because the passing of time alone can change the answer.
     pub next_look: Timestamp,
 }
@@ -96,31 +105,39 @@ impl<'a> Question<'a> {
     }
 
     /// Decides whether the pod preempts or waits instead of going to `node`, the best node that
-    /// fits now. None if no other place would be safer.
+    /// fits now. None if no other place would be safer, and no sibling has to start first.
     pub(crate) fn decide(&self, node: NodeIndex) -> Option<Delay> {
         let Self { framework, view, pod, .. } = *self;
         let ahead = Ahead::of(self, node);
         let expected = ahead.as_ref().map(|ahead| view.with(ahead.overlay.clone()));
         let expected = expected.as_ref().unwrap_or(view);
-        let (plugin, safer) = framework.safer_places(pod, expected, node, &closed_nodes(view))?;
+        let found = framework.safer_places(pod, expected, node, &closed_nodes(view));
+        let (plugin, safer) = found.or_else(|| Some(ahead.as_ref()?.without_safer_places()))?;
 
         let now = view.snapshot().time;
         let from = self.left_node();
         let start = Start::of(self, from.is_some());
         let room = Room::of(self, node, &safer, &start);
-        // A node that has just been lost takes pods until it gets its taint, but runs none.
-        let is_up = !view.nodes().info(node).unready;
-        // Its own host may return first. The member then waits if the primary fits there too.
-        let gives_way = ahead.is_some() && framework.fits(pod, expected, node);
-        let facts = Facts {
+        let mut facts = Facts {
             created: start.created,
             since: start.since,
+            long_since: start.long_since,
             patience: safer.stated_patience(),
-            needed_from: is_up.then(|| need::needed_from(pod, view, self.domains)).flatten(),
-            only_restarts: !gives_way && self.only_restarts(from, &room),
+            needed_from: None,
+            only_restarts: false,
             has_safer_domain: !room.is_empty(),
             room_expected_until: room.expected_until,
+            gives_way_until: None,
         };
+        if ahead.is_some() {
+            facts.gives_way_until = pod.template.wait.as_ref().map(|record| record.until);
+        } else {
+            facts.only_restarts = self.only_restarts(from, &room);
+            // A node that has just been lost takes pods until it gets its taint, but runs none.
+            if !view.nodes().info(node).unready {
+                facts.needed_from = need::needed_from(pod, view, self.domains);
+            }
+        }
 
         let preempts_until = facts.end_of_preemption();
         let wait = facts.end_of_wait().filter(|until| now < *until).map(|until| Wait {
@@ -128,6 +145,7 @@ impl<'a> Question<'a> {
                 uid: pod.uid.clone(),
                 since: start.since,
                 until,
+                long_since: (start.since < start.long_since).then_some(start.long_since),
                 from: from.cloned(),
                 zones: room.zones_to_record(pod, view),
                 hosts: room.hosts_to_record(view),
@@ -138,8 +156,10 @@ impl<'a> Question<'a> {
             },
             room,
             instead: node,
-            is_behind: need::would_lose_writes(pod, view, self.domains),
-            yields_room: ahead.is_some_and(|ahead| ahead.needs_room),
+            is_behind: ahead::would_lose_writes(pod, view, self.domains),
+            ahead: ahead.as_ref().map(|ahead| ahead.names.clone()).unwrap_or_default(),
+            yields_room: ahead.as_ref().is_some_and(|ahead| ahead.needs_room),
+            gives_up: ahead.map(|ahead| ahead.blocked_on).unwrap_or_default(),
             next_look: need::next_end_of_startup(pod, view).map_or(until, |end| end.min(until)),
         });
         let preempts_on = if now < preempts_until { safer.nodes } else { NodeSet::default() };

@@ -2,14 +2,12 @@
 
 use jiff::Timestamp;
 
-use super::rule::{LONG_WAIT, SHORT_WAIT};
-use super::{Question, closed_nodes};
-use crate::groups::{Primary, Restart};
-use crate::model::{CORDONED, PodKey, Str, later};
+use super::ahead::{can_lose_writes, restarting_primary, starts_behind};
+use super::rule::SHORT_WAIT;
+use crate::model::{Str, later};
 use crate::placement::{DownReason, FailureDomains, GroupStanding, Health, State};
-use crate::safety::restart_of;
-use crate::snapshot::volumes::ClaimInfo;
-use crate::snapshot::{CREATED_TOGETHER, Member, NodeIndex, Overlay, PodInfo, Returning, View};
+use crate::plugins::new_members::{claim, has_data_from, may_have_run};
+use crate::snapshot::{Member, Outlook, PodInfo, Returning, View};
 
 /// From when a database that has data needs the pod. None if it serves without the pod, or has no
 /// volume yet.
@@ -24,13 +22,13 @@ pub(super) fn needed_from(
 /// Whether a database does not serve without this pending pod. Members that are starting count as
 /// working, and so do new ones for which room is being made. For an empty member, so do those that
 /// restart: they are back before it has copied the data, and its volume would be for good. For a
-/// member that is behind, so does a primary that restarts.
+/// member with data, so does a labelled primary that restarts, but no sibling that is behind it.
 pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
     let view = &view.with_nominated(pod);
     let is_empty = !may_have_run(pod, view);
     let returning = match is_empty {
-        true => view.returning_siblings(pod),
-        false => returning_ahead(pod, view, domains).unwrap_or_default(),
+        true => view.returning_siblings(pod, Outlook::Wary),
+        false => restarting_primary(pod, view, domains).unwrap_or_default(),
     };
     let view = &view.with(returning.overlay);
     let snapshot = view.snapshot();
@@ -56,91 +54,20 @@ pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains
 
     groups_of(pod, view, domains).iter().any(|group| {
         let has_restart = is_empty && group.pods.voters().any(|other| restarts(&other.pod));
-        let lost = group.pods.voters().filter(|member| is_lost(member, has_restart));
+        let may_be_ahead = !is_empty && pod.has_claims() && can_lose_writes(pod, group);
+        let lost = group.pods.voters().filter(|member| {
+            is_lost(member, has_restart) || (may_be_ahead && starts_behind(member, pod, view))
+        });
         group.stops_without(&lost.map(|member| member.pod.uid.clone()).collect())
     })
 }
 
-/// The siblings that a member which has waited lets return first. They restart, or are starting.
-pub(super) struct Ahead {
-    /// Puts each where it will be: on the open node that is held for it, or else on the node that
-    /// the member would take. Between two pods, the primary's host would look free.
-    pub overlay: Overlay,
-    /// Whether one of them has no such hold, and may need the room that the member would take.
-    pub needs_room: bool,
-}
-
-impl Ahead {
-    pub(super) fn of(question: &Question<'_>, node: NodeIndex) -> Option<Self> {
-        let Question { pod, view, domains, .. } = *question;
-        pod.template.wait.as_ref()?;
-        let Returning { names, mut overlay } =
-            returning_ahead(pod, &view.with_nominated(pod), domains)?;
-        overlay.added.iter_mut().for_each(|(_, place)| *place = node);
-        let mut needs_room = !overlay.added.is_empty();
-        let closed = closed_nodes(view);
-        for (held, pods) in view.nominated(pod) {
-            for other in pods {
-                if other.key.namespace == pod.key.namespace && names.contains(&other.key.name) {
-                    needs_room |= closed.contains(held);
-                    overlay.added.push((other, if closed.contains(held) { node } else { held }));
-                }
-            }
-        }
-        Some(Self { overlay, needs_room })
-    }
-}
-
-/// Whether a member has waited for a node, and would lose writes if it took over now.
-pub(crate) fn is_behind(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
-    pod.template.wait.is_some() && returning_ahead(pod, view, domains).is_some()
-}
-
-/// Whether writes would be lost if a member ended its wait now, whatever has stopped the primary.
-pub(super) fn would_lose_writes(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
-    pod.template.wait.is_some()
-        && database_has_data(pod, view)
-        && group_to_take_over(pod, &view.with_nominated(pod), domains).is_some()
-}
-
-/// The group in which a pending member would take over without the newest writes. None if a quorum
-/// keeps all writes, or if a member that is up to date still works.
-fn group_to_take_over<'a>(
-    pod: &PodInfo,
-    view: &View<'a>,
-    domains: &FailureDomains,
-) -> Option<GroupStanding<'a>> {
-    let works = |it: &Member| is_placed(it, view) && !Health::of(view, &it.pod, it.node).is_down();
-    groups_of(pod, view, domains)
-        .into_iter()
-        .find(|group| restart_of(pod, group) == Restart::Primary && !group.pods.voters().any(works))
-}
-
-fn is_placed(member: &Member, view: &View<'_>) -> bool {
+pub(super) fn is_placed(member: &Member, view: &View<'_>) -> bool {
     view.snapshot().node_of(&member.pod.uid).is_some()
 }
 
-/// The restarting siblings that have writes which a pending member with data lacks, if that member
-/// would take over without them.
-fn returning_ahead(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Option<Returning> {
-    let group = group_to_take_over(pod, view, domains)?;
-    let mut returning = view.returning_siblings(pod);
-    for other in group.pods.waiting.values() {
-        // Such a sibling is behind too. Two of them would wait for each other.
-        if other.template.wait.is_some() || !may_have_run(other, view) {
-            returning.remove(&other.key.name);
-        }
-    }
-
-    // The label outlasts a crash of the primary or the loss of its host, but not its pod.
-    let primaries = || group.pods.voters().filter(|it| it.membership.primary == Primary::Live);
-    let is_behind = primaries().any(|primary| returning.names.contains(&primary.pod.key.name))
-        || (pod.template.wait.is_some() && !primaries().any(|it| is_placed(it, view)));
-    is_behind.then_some(returning)
-}
-
 /// The groups in which the pod votes.
-fn groups_of<'a>(
+pub(super) fn groups_of<'a>(
     pod: &PodInfo,
     view: &View<'a>,
     domains: &FailureDomains,
@@ -163,37 +90,11 @@ pub(super) fn next_end_of_startup(pod: &PodInfo, view: &View<'_>) -> Option<Time
     ends.min()
 }
 
-/// Whether an earlier pod of this member may have run. Only a new claim shows that none has.
-pub(crate) fn may_have_run(pod: &PodInfo, view: &View<'_>) -> bool {
-    has_data_from(pod, view).is_some_and(|time| time <= view.snapshot().time)
-}
-
-/// Until when a pod's first volumes count as new. None if it has none, or may have run before.
-pub(crate) fn new_until(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
-    has_data_from(pod, view).filter(|time| *time > Timestamp::MIN)
-}
-
-/// Whether a member cannot have been drained from a node: it has never run, or it was created
-/// after the node was cordoned. A member is as old as its claims, or else as its oldest sibling.
-pub(super) fn is_new_to(node: NodeIndex, pod: &PodInfo, view: &View<'_>) -> bool {
-    let cordoned = view.snapshot().times_of(view.nodes().name(node)).taints.get(CORDONED).copied();
-    let is_younger = |created: Option<Timestamp>| cordoned.is_some() && cordoned <= created;
-    match pod.has_claims() {
-        true => {
-            let mut claims = pod.named_claims().map(|name| claim(pod, name, view));
-            !may_have_run(pod, view) || claims.all(|it| is_younger(it.and_then(|it| it.created)))
-        }
-        false => view.memberships(pod).iter().all(|membership| {
-            view.group(&membership.key).pods().all(|other| is_younger(other.creation_time()))
-        }),
-    }
-}
-
 pub(super) fn database_has_data(pod: &PodInfo, view: &View<'_>) -> bool {
     database_has_data_from(pod, view).is_some_and(|time| time <= view.snapshot().time)
 }
 
-fn end_of_startup(pod: &PodInfo) -> Option<Timestamp> {
+pub(super) fn end_of_startup(pod: &PodInfo) -> Option<Timestamp> {
     pod.start_time().or(pod.creation_time()).map(|time| later(time, SHORT_WAIT))
 }
 
@@ -220,35 +121,4 @@ fn database_has_data_from(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
         with_claims.filter_map(|other| has_data_from(other, view)).min()
     });
     of_groups.chain(has_data_from(pod, view)).min()
-}
-
-/// From when a pod has a bound claim that has outlived another pod, or is older than the long wait.
-/// In doubt, a pod has data: without claims, or if they state no time.
-fn has_data_from(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
-    if !pod.has_claims() {
-        return Some(Timestamp::MIN);
-    }
-    // A stand-in for a missing pod has no creation time. The real one comes now at the earliest.
-    let pod_created = pod.creation_time().unwrap_or(view.snapshot().time);
-    let is_new = |created: &Timestamp| pod_created <= later(*created, CREATED_TOGETHER);
-    // A restore creates claims long before their pods, but no pod has used them without a volume.
-    let bound_at = |claim: &ClaimInfo| {
-        let volume = view.snapshot().volumes.volume(&claim.volume);
-        // The watch of volumes can lag behind that of claims.
-        let lags = volume.is_some_and(|volume| volume.available);
-        let since = volume.and_then(|volume| volume.phase_since);
-        Some(claim.created?).max(since.map(|time| if lags { view.snapshot().time } else { time }))
-    };
-    pod.named_claims()
-        .filter_map(|name| claim(pod, name, view))
-        .filter(|claim| !claim.volume.is_empty())
-        .map(|claim| bound_at(claim).filter(is_new))
-        .map(|created| created.map_or(Timestamp::MIN, |time| later(time, LONG_WAIT)))
-        .min()
-}
-
-/// A claim in the namespace of the pod.
-fn claim<'a>(pod: &PodInfo, name: &Str, view: &View<'a>) -> Option<&'a ClaimInfo> {
-    let key = PodKey::new(pod.key.namespace.clone(), name.clone());
-    view.snapshot().volumes.claim(&key).map(AsRef::as_ref)
 }

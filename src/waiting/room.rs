@@ -6,7 +6,6 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::Question;
-use super::need::is_new_to;
 use super::rule::{LONG_WAIT, SHORT_WAIT};
 use super::start::Start;
 use super::storage::{is_on_its_way, may_get_back};
@@ -18,6 +17,7 @@ use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::growth::{Growth, OTHER_ZONE, zone_of, zones_of};
+use crate::plugins::new_members::is_new_to;
 use crate::plugins::passing::{newly_tainted_at, unknown_taints};
 use crate::plugins::usable::{new_claims, pool_adds_node};
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, PodVolume, View};
@@ -91,7 +91,8 @@ impl Room {
         growing.retain(|zone| growth.is_possible_in(zone));
 
         let drivers = Drivers::of(pod, view);
-        let given_up_after = safer.stated_patience().unwrap_or_default().max(LONG_WAIT);
+        let longest = safer.stated_patience().unwrap_or(LONG_WAIT);
+        let given_up_after = longest.max(LONG_WAIT);
         let is_in_vain = |node, (obstacle, time): (Obstacle, Option<Timestamp>)| {
             let is_drained = obstacle == Obstacle::Cordoned
                 || view.nodes().info(node).taints.iter().any(Taint::is_leaving);
@@ -106,9 +107,10 @@ impl Room {
                     let zone = view.nodes().info(node).labels.get(ZONE);
                     room.zones.extend(zone.filter(|zone| growing.contains(*zone)).cloned());
                 }
-                // Later changes of the taints, such as a cordon, do not prolong the wait.
+                // Neither later changes of the taints, such as a cordon, nor a late start of the
+                // long wait prolong this one.
                 (_, Some(time)) => {
-                    let end = later(time, SHORT_WAIT);
+                    let end = later(time, SHORT_WAIT).min(later(start.since, longest));
                     let end = pod.template.wait.as_ref().map_or(end, |wait| end.min(wait.until));
                     room.add(Obstacle::UnknownTaint, node, Some(end));
                 }
@@ -321,6 +323,15 @@ pub(crate) fn without_new_claims(pod: &PodInfo, view: &View<'_>) -> PodInfo {
     let is_new = |name: &Str| new_claims(pod, view).any(|claim| claim.key.name == *name);
     let is_kept = |volume: &&PodVolume| volume.claim().is_none_or(|(name, _)| !is_new(name));
     PodInfo { volumes: pod.volumes.iter().filter(is_kept).cloned().collect(), ..pod.clone() }
+}
+
+/// Since when a node takes no pods. None if it takes them, or its object states no time.
+pub(super) fn closed_since(
+    node: NodeIndex,
+    view: &View<'_>,
+    drivers: &Drivers<'_>,
+) -> Option<Timestamp> {
+    closure(node, view, drivers)?.1
 }
 
 /// Why a node takes no pods, and since when if its object says so.

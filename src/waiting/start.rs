@@ -6,9 +6,12 @@ use std::sync::Arc;
 use jiff::{SignedDuration, Timestamp};
 
 use super::Question;
+use super::room::closed_since;
 use super::rule::LONG_WAIT;
 use crate::api::wait::WaitRecord;
-use crate::model::later;
+use crate::model::{Str, later};
+use crate::plugins::drivers::Drivers;
+use crate::plugins::usable::{new_claims, usable_nodes};
 use crate::snapshot::PodInfo;
 
 #[derive(Clone, Copy, Debug)]
@@ -16,6 +19,8 @@ pub(super) struct Start {
     pub created: Timestamp,
     /// The creation of the pod, minus the time that the members before it have waited.
     pub since: Timestamp,
+    /// The same, or when a new member could first run if that is later.
+    pub long_since: Timestamp,
     /// An autoscaler has promised a node during this wait.
     pub is_promised: bool,
 }
@@ -23,26 +28,50 @@ pub(super) struct Start {
 impl Start {
     /// Members that start in order share one wait. A member that `has_left_node` has its own.
     pub(super) fn of(question: &Question<'_>, has_left_node: bool) -> Self {
-        let Question { pod, first_seen, is_promised, .. } = *question;
+        let Question { pod, view, first_seen, is_promised, .. } = *question;
         // Like the API server's, these times have whole seconds.
         let first_seen = Timestamp::from_second(first_seen.as_second()).unwrap_or(first_seen);
         let created = pod.creation_time().map_or(first_seen, |time| time.min(first_seen));
-        let continuing = |since: Timestamp, record: &WaitRecord| Self {
-            created,
-            since: since.min(created),
-            is_promised: is_promised || record.promised,
-        };
+        let stored = pod.template.wait.as_deref();
 
-        if let Some(record) = &pod.template.wait {
-            return continuing(record.since, record);
+        let mut since = created;
+        let mut was_promised = false;
+        if let Some(record) = stored {
+            since = record.since.min(created);
+            was_promised = record.promised;
+        } else if !has_left_node && let Some((record, waited)) = earlier_wait(question, created) {
+            since = created.checked_sub(waited).unwrap_or(created).min(created);
+            was_promised = record.promised;
         }
-        match earlier_wait(question, created).filter(|_| !has_left_node) {
-            Some((record, waited)) => {
-                continuing(created.checked_sub(waited).unwrap_or(created), &record)
-            }
-            None => Self { created, since: created, is_promised },
-        }
+
+        // Once the member has waited, the record decides. Otherwise, nodes that replace each other
+        // would prolong its wait for ever.
+        let could_run = match stored {
+            Some(record) if record.is_wait() => record.long_since,
+            _ => first_node_at(question, created),
+        };
+        let long_since = could_run.map_or(since, |time| time.min(view.snapshot().time).max(since));
+        Self { created, since, long_since, is_promised: is_promised || was_promised }
     }
+}
+
+/// When the oldest node was created that a member without a volume could use. Pods can be much
+/// older than their node pool, and would then all get their volumes on its first node.
+///
+/// None for any other member: one with data may be the primary, so its wait never gets longer.
+fn first_node_at(question: &Question<'_>, created: Timestamp) -> Option<Timestamp> {
+    let Question { pod, view, .. } = *question;
+    let is_new = |name: &Str| new_claims(pod, view).any(|claim| claim.key.name == *name);
+    if !pod.has_claims() || !pod.named_claims().all(is_new) {
+        return None;
+    }
+
+    let drivers = Drivers::of(pod, view);
+    let usable = usable_nodes(pod, view);
+    // A node that has been closed since before the pod was created has never been able to run it.
+    let was_open = |node: &_| closed_since(*node, view, &drivers).is_none_or(|at| created <= at);
+    let times = usable.iter().filter(was_open);
+    times.map(|node| view.snapshot().times_of(view.nodes().name(node)).created).min()?
 }
 
 /// The last wait among the members that were created one after the other up to `created`, and how

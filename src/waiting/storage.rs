@@ -39,7 +39,7 @@ pub(super) fn may_get_back(nodes: &NodeSet, pod: &PodInfo, view: &View<'_>) -> b
     let volumes = &view.snapshot().volumes;
     nodes.iter().any(|node| {
         let mut old = new_claims(pod, view).flat_map(|claim| volumes.left_before(claim));
-        pod.template.wait.is_some()
+        pod.has_waited()
             || old.any(|volume| volume.is_reached_from(&view.nodes().info(node).labels))
     })
 }

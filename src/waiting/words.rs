@@ -4,7 +4,7 @@ use std::slice::from_ref;
 
 use super::{Obstacle, Room, Wait};
 use crate::groups::Source;
-use crate::model::{Str, Taint, any_of, counted};
+use crate::model::{Str, Taint, all_of, any_of, counted};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::snapshot::{PodInfo, View};
 
@@ -44,6 +44,18 @@ impl Room {
 }
 
 impl Wait {
+    /// Completes "the pod waits for". None if the member lets no sibling go first.
+    pub(crate) fn describe_siblings(&self) -> Option<String> {
+        let names = all_of(&self.ahead, NAMED_MAX);
+        match self.ahead.len() {
+            0 => None,
+            1 => Some(format!("pod {names} to be ready, because that pod may have newer writes")),
+            _ => Some(format!(
+                "one of the pods {names} to be ready, because they may have newer writes"
+            )),
+        }
+    }
+
     /// What a user does to end the wait at once.
     pub(crate) fn how_to_end(&self, pod: &PodInfo, view: &View<'_>) -> String {
         let memberships = view.memberships(pod);

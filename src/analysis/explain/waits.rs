@@ -1,4 +1,4 @@
-//! Explains a pod that waits for a safer node, or for preempted pods to leave a node.
+//! Explains a pod that waits for a safer node, for a sibling, or for preempted pods to leave.
 
 use std::sync::Arc;
 
@@ -29,11 +29,20 @@ pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sugg
         return (fits && !victims.is_empty()).then(|| of_victims(view, pod, node, &victims));
     };
 
+    let left = in_words(waiting.seconds_left(&wait));
+    let until = wait.record.until;
+    if let Some(siblings) = wait.describe_siblings() {
+        let cause = format!(
+            "Quorate is holding the pod for up to {left}, until {until}. It waits for {siblings}"
+        );
+        let text = format!("wait. To end the wait now, {}", wait.how_to_end(pod, view));
+        let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
+        return Some(SuggestedChange::new(&plugin, cause, steps, 1));
+    }
+
     let cause = format!(
-        "Quorate is holding the pod for another {}, until {}. It waits for {}, which is safer \
-         for the database than node {}",
-        in_words(waiting.seconds_left(&wait)),
-        wait.record.until,
+        "Quorate is holding the pod for another {left}, until {until}. It waits for {}, which is \
+         safer for the database than node {}",
         wait.room.describe(pod, view),
         view.nodes().name(node),
     );

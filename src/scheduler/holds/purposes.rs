@@ -47,13 +47,18 @@ impl Scheduler {
         wait: &Wait,
         now: Instant,
     ) {
+        for node in wait.gives_up.iter() {
+            let node = self.cache.snapshot.nodes().name(node).clone();
+            self.give_up_hold(&(pod.key.clone(), node), now);
+        }
+
         let view = self.cache.snapshot.view();
         // Hold nothing if Karpenter can add a similar node. Karpenter does not see holds, and would
         // evict pods from other nodes to fill this room.
         let can_be_ordered = view.nodes().info(wait.instead).is_of_karpenter()
             && Growth::like(wait.instead, pod, &view).is_possible_in(&zone_of(wait.instead, &view));
         let is_wanted = !(can_be_ordered || wait.yields_room)
-            && wait.record.until <= later(wait.record.since, LONG_WAIT)
+            && wait.record.until <= later(wait.record.start_of_long_wait(), LONG_WAIT)
             && self.repair_settings().is_none_or(|settings| settings.dry_run)
             && !self.is_lost_to_quorate(pod);
         let is_usable = |name: &Str| {

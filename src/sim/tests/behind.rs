@@ -4,11 +4,15 @@ use serde_json::json;
 
 use super::holds::{SECOND, events};
 use super::site::{MINUTE, Site, host, member, ready};
+use crate::api::wait::WAIT;
 use crate::api::{DEFAULT_SCHEDULER, Kind, ObjectChange, Pod};
 use crate::model::{CORDONED, PodKey};
 use crate::scheduler::Event;
+use crate::sim::controllers::set_ready;
 use crate::testing::PodBuilder;
 use crate::testing::storage::claim;
+
+const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
 
 /// Builds a pod from its ordinal and its role, which is empty until the pod runs.
 type Instance = fn(u32, &str) -> PodBuilder;
@@ -151,15 +155,15 @@ fn a_primary_without_a_hold_returns_first_too() {
 }
 
 #[test]
-fn a_drained_primary_is_first_on_the_host_of_the_replica_if_both_fit_there() {
-    for (cpus, expected) in [("8", ["", "a1"]), ("2", ["a1", ""])] {
+fn a_drained_primary_is_first_on_the_host_of_the_replica_also_if_only_one_fits_there() {
+    for cpus in ["8", "2"] {
         let mut site = waiting(patroni, "Parallel", &["replica", "master"], &[0]);
         site.close("a2", CORDONED, 0);
         site.force("db-1");
         site.recreate(patroni(1, "").phase("Pending"));
         site.add_node(host("a1", cpus));
         site.pass(MINUTE);
-        assert_eq!(["db-0", "db-1"].map(|name| site.node_of(name)), expected, "{cpus}");
+        assert_eq!(["db-0", "db-1"].map(|name| site.node_of(name)), ["", "a1"], "{cpus}");
     }
 }
 
@@ -181,7 +185,7 @@ fn a_needed_replica_is_not_bound_to_a_lost_host_that_has_no_taint_yet() {
     let conditions = serde_json::from_value(json!([{"type": "Ready", "status": "Unknown"}]));
     site.add_node(host("a1", "8").with(|node| node.status.conditions = conditions.unwrap()));
     site.pass(SECOND);
-    site.close("a1", "node.kubernetes.io/unreachable", 0);
+    site.close("a1", UNREACHABLE, 0);
     site.add_node(host("a2", "8"));
     site.pass(MINUTE / 4);
     assert_eq!(site.node_of("db-1"), "a2");
@@ -284,7 +288,7 @@ fn the_wait_ends_at_once_if_the_primary_crashes_or_loses_its_host() {
     });
     check("host lost while it stops", |site| {
         site.delete("db-0");
-        site.close("a1", "node.kubernetes.io/unreachable", 0);
+        site.close("a1", UNREACHABLE, 0);
         site.add_node(host("a4", "8"));
     });
 }
@@ -294,4 +298,161 @@ fn a_replica_is_needed_at_once_for_the_quorum_of_a_member_that_is_up_to_date() {
     let mut site = waiting(mongodb, "Parallel", &["", "", ""], &[2]);
     site.stop_slowly(mongodb(0, "").on("a1"));
     assert_ne!(site.node_of("db-2"), "");
+}
+
+/// All hosts are drained and switched off in turn, that of the primary `db-0` last.
+fn shut_down(size: u32) -> Site {
+    let roles = ["master", "replica", "replica", "replica"];
+    let replicas: Vec<u32> = (1..size).collect();
+    let mut site = waiting(patroni, "Parallel", &roles[..size as usize], &replicas);
+    (2..=size).for_each(|number| site.close(&format!("a{number}"), UNREACHABLE, 0));
+    site.close("a1", CORDONED, 0);
+    site.force("db-0");
+    site.recreate(patroni(0, "").phase("Pending"));
+    site.pass(MINUTE / 2);
+    site.close("a1", UNREACHABLE, 0);
+    site.pass(MINUTE / 2);
+    site
+}
+
+fn placed(site: &Site) -> Vec<u32> {
+    (0..4).filter(|ordinal| !site.node_of(&format!("db-{ordinal}")).is_empty()).collect()
+}
+
+/// The kubelet reports for the first time on the primary, which is not ready yet.
+fn start_primary(site: &mut Site) {
+    let now = site.ago(0);
+    site.change("db-0", |pod| {
+        pod.status.start_time = now;
+        set_ready(pod, false);
+    });
+}
+
+#[test]
+fn after_a_shutdown_the_primary_is_first_on_the_host_of_a_replica() {
+    for (size, cpus) in [(2, "8"), (3, "8"), (4, "8"), (3, "2")] {
+        for (has_new_leader, minutes_off) in [(false, 0), (true, 0), (false, 10)] {
+            let mut site = shut_down(size);
+            site.pass(minutes_off * MINUTE);
+            if has_new_leader {
+                site.change_leader();
+            }
+            site.add_node(host("a2", cpus));
+            site.pass(MINUTE);
+            assert_eq!(placed(&site), [0], "{size} {cpus} {has_new_leader} {minutes_off}");
+        }
+    }
+}
+
+#[test]
+fn a_primary_that_is_deleted_while_quorate_is_down_returns_before_a_rebooting_replica() {
+    let mut site = waiting(patroni, "Parallel", &["replica", "master"], &[0]);
+    site.close("a1", UNREACHABLE, 0);
+    let gone = site.api.delete(&PodKey::new("default", "db-1")).unwrap();
+    site.see(gone);
+    let created = site.ago(0);
+    let next = patroni(1, "").uid("next").phase("Pending");
+    site.set(next.with(|pod| pod.metadata.creation_timestamp = created));
+    site.change_leader();
+    site.pass(MINUTE);
+    assert_eq!(placed(&site), [1]);
+}
+
+#[test]
+fn a_replica_whose_own_host_is_back_waits_until_the_primary_is_ready_or_has_failed() {
+    let check = |case: &str, end: fn(&mut Site)| {
+        let mut site = shut_down(2);
+        ["a1", "a2"].into_iter().for_each(|name| site.add_node(host(name, "8")));
+        site.pass(2 * MINUTE);
+        assert_eq!(placed(&site), [0], "{case}");
+        let message = *events(&site, "FailedScheduling").last().unwrap();
+        assert!(message.contains("for pod db-0 to be ready, because"), "{message}");
+
+        end(&mut site);
+        site.pass(10 * SECOND);
+        assert_eq!(placed(&site), [0, 1], "{case}");
+    };
+    check("ready at the first report", |site| site.change("db-0", |pod| set_ready(pod, true)));
+    check("ready later", |site| {
+        start_primary(site);
+        site.change("db-0", |pod| set_ready(pod, true));
+    });
+    check("crash", |site| site.change("db-0", crash));
+    check("host lost", |site| site.close(&site.node_of("db-0"), UNREACHABLE, 0));
+    check("slow start", |site| {
+        start_primary(site);
+        site.pass(3 * MINUTE - 5 * SECOND);
+        assert_eq!(placed(site), [0]);
+    });
+}
+
+#[test]
+fn a_replica_waits_for_the_primary_no_longer_than_it_has_announced() {
+    let mut site = shut_down(2);
+    site.pass(12 * MINUTE);
+    site.add_node(host("a2", "8"));
+    site.pass(MINUTE / 2);
+    assert_eq!(placed(&site), [0]);
+    site.pass(MINUTE / 2);
+    assert_eq!(placed(&site), [0, 1]);
+}
+
+#[test]
+fn a_patience_of_zero_ends_the_wait_for_the_primary() {
+    let mut site = shut_down(2);
+    ["a1", "a2"].into_iter().for_each(|name| site.add_node(host(name, "8")));
+    site.pass(MINUTE);
+    let spec = json!({"selector": {"matchLabels": {"cluster-name": "db"}}, "patience": "0s"});
+    let policy = json!({"metadata": {"name": "db", "namespace": "default"}, "spec": spec});
+    site.see_json(Some(Kind::PlacementPolicy), policy);
+    site.pass(10 * SECOND);
+    assert_eq!(placed(&site), [0, 1]);
+}
+
+#[test]
+fn the_primary_does_not_wait_beside_a_starting_replica_that_has_been_away_for_longer() {
+    let mut site = waiting(patroni, "Parallel", &["master", "replica"], &[1]);
+    site.close("a2", UNREACHABLE, 0);
+    site.pass(10 * MINUTE);
+    site.close("a1", CORDONED, 0);
+    site.force("db-0");
+    site.recreate(patroni(0, "").phase("Pending").gate("example.com/late"));
+    site.pass(5 * MINUTE);
+    site.add_node(host("a2", "8"));
+    site.pass(10 * SECOND);
+    assert_eq!(placed(&site), [1]);
+
+    let now = site.ago(0);
+    site.change("db-1", |pod| {
+        pod.status.start_time = now;
+        set_ready(pod, false);
+    });
+    site.change("db-0", |pod| pod.spec.scheduling_gates.clear());
+    site.pass(10 * SECOND);
+    assert_eq!(placed(&site), [0, 1]);
+}
+
+#[test]
+fn nobody_waits_for_a_pending_primary_that_fits_on_no_node() {
+    let mut site = shut_down(2);
+    site.add_volume(0, &["b"]);
+    site.add_node(host("b1", "1"));
+    site.add_node(host("a2", "8"));
+    site.pass(10 * SECOND);
+    assert_eq!(placed(&site), [1]);
+}
+
+#[test]
+fn the_refusal_of_an_autoscaler_alone_is_no_wait() {
+    let mut site = shut_down(2);
+    let created = site.api.pod(&PodKey::new("default", "db-0")).unwrap().metadata.clone();
+    let time = created.creation_timestamp;
+    let refusal = json!({"at": time, "reason": "no capacity"});
+    let record = json!({"uid": created.uid, "since": time, "until": time, "refusal": refusal});
+    site.change("db-0", |pod| {
+        pod.metadata.annotations = [(WAIT.into(), record.to_string().into())].into_iter().collect();
+    });
+    site.add_node(host("a2", "8"));
+    site.pass(MINUTE);
+    assert_eq!(placed(&site), [0]);
 }

@@ -21,6 +21,7 @@ use rayon::prelude::*;
 use self::causes::Cause;
 use self::day::Day;
 use self::world::{Played, Strategy, World};
+use crate::planted::{Bug, plant};
 
 const STRATEGIES: [Strategy; 3] = [Strategy::Quorate, Strategy::Soft, Strategy::Required];
 
@@ -75,6 +76,14 @@ fn compare(seeds: Range<u64>) -> BTreeMap<Cause, Vec<u64>> {
 #[test]
 fn on_a_few_days_no_replica_that_has_waited_overtakes_its_primary() {
     assert_eq!((0..20).find(|seed| is_overtaken(*seed)), None);
+}
+
+#[test]
+fn the_model_finds_a_replica_that_gives_up_its_primary_beside_a_dead_host() {
+    plant(Some(Bug::GiveUpPrimaryBesideDeadHost));
+    let found = (0..200).find(|seed| is_overtaken(*seed));
+    plant(None);
+    assert!(!is_overtaken(found.unwrap()), "day {found:?} fails without the bug too");
 }
 
 #[test]

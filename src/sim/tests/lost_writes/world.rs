@@ -10,7 +10,7 @@ use super::database::Database;
 use super::day::{Day, Happening};
 use crate::api::{self, Kind};
 use crate::model::{CORDONED, Instant, PodKey};
-use crate::placement::HOST;
+use crate::placement::{HOST, ZONE};
 use crate::plugins::registry;
 use crate::scheduler::{Event, Scheduler};
 use crate::sim::agenda::Agenda;
@@ -20,6 +20,7 @@ use crate::sim::tests::behind::patroni;
 use crate::sim::tests::holds::SECOND;
 use crate::sim::tests::site::{MINUTE, Site, host, ready};
 use crate::testing::PodBuilder;
+use crate::testing::storage::{claim, class, volume};
 
 /// The defaults of Kubernetes: when a silent node is unreachable, and its pods are deleted.
 const NOTICED_AFTER: Duration = Duration::from_secs(50);
@@ -152,13 +153,20 @@ impl<'a> World<'a> {
         (0..self.hosts.len()).for_each(|host| self.publish(host));
         let spec = json!({
             "replicas": self.members.len(), "template": self.template(0).build(),
+            "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
             "podManagementPolicy": if day.starts_in_order { "OrderedReady" } else { "Parallel" },
         });
         let metadata = json!({"name": "db", "namespace": "default", "uid": "db"});
         self.site.see_json(Some(Kind::StatefulSet), json!({"metadata": metadata, "spec": spec}));
+        self.site.see(Event::upsert(class("disks", "example.com").build()));
         for (member, (name, _)) in day.hosts.iter().enumerate().take(self.members.len()) {
-            let zone = [&name[..1]];
-            self.site.add_volume(member as u32, if day.has_zonal_volumes { &zone } else { &[] });
+            let data = claim_of(member);
+            let mut disk = volume(&data).class("disks").of(&data, &data);
+            if day.has_zonal_volumes {
+                disk = disk.reached_from(ZONE, &[&name[..1]]);
+            }
+            self.site.see(Event::upsert(disk.build()));
+            self.site.see(Event::upsert(claim(&data).class("disks").bound_to(&data).build()));
             let mut pod = ready(self.template(member).on(name).phase("Running"), true).build();
             pod.metadata.creation_timestamp = self.site.ago(60);
             pod.status.start_time = self.site.ago(60);
@@ -289,9 +297,10 @@ impl<'a> World<'a> {
         for member in running {
             self.members[member].cause = None;
             let role = if member == primary { "master" } else { "replica" };
-            let labels = patroni(member as u32, role).build().metadata.labels;
-            if self.pod(member).unwrap().metadata.labels != labels {
+            let shown = self.pod(member).unwrap().metadata.labels.get("spilo-role");
+            if shown.is_none_or(|shown| shown != role) {
                 self.note(format!("db-{member} is {role}"));
+                let labels = patroni(member as u32, role).build().metadata.labels;
                 self.change(member, |pod| pod.metadata.labels = labels);
             }
         }
@@ -396,7 +405,8 @@ impl<'a> World<'a> {
     }
 
     fn template(&self, member: usize) -> PodBuilder {
-        let pod = patroni(member as u32, "");
+        let pod = patroni(member as u32, "").with(|pod| pod.spec.volumes.clear());
+        let pod = pod.claim(&claim_of(member));
         let siblings = [("cluster-name", "db")];
         match self.strategy {
             Strategy::Required => pod.anti_affinity(HOST, &siblings),
@@ -444,6 +454,10 @@ fn site_with(strategy: Strategy) -> Site {
         site.see(Event::Synced);
     }
     site
+}
+
+fn claim_of(member: usize) -> String {
+    format!("data-db-{member}")
 }
 
 fn key_of(member: usize) -> PodKey {
