@@ -221,9 +221,9 @@ pub struct SaferPlaces {
     pub is_precaution: bool,
     /// Those of `nodes` with which fewer failures stop the database. Nodes that only help after a
     /// scale-down are included if an autoscaler can add a node to their domain. So are cordoned
-    /// hosts, if the pod would otherwise share a host with another member.
+    /// and starting hosts, if the pod would otherwise share a host with another member.
     pub(crate) protecting: NodeSet,
-    /// Those cordoned hosts of `protecting` that the pod can do without: sharing a host is known to
+    /// Those closed hosts of `protecting` that the pod can do without: sharing a host is known to
     /// be safe, and no volume would keep the pod on the shared one.
     pub(crate) spare_hosts: NodeSet,
     /// How long the pod waits at most.

@@ -6,10 +6,15 @@ use std::slice::from_ref;
 
 use jiff::Timestamp;
 
+use super::drivers::Drivers;
 use super::eligibility::has_untolerated_taint;
 use super::upstream::excluded_by_anti_affinity;
 use crate::model::{Taint, later};
-use crate::snapshot::{NODE_START_MAX, NodeIndex, NodeSet, Overlay, PodInfo, View};
+use crate::snapshot::{NODE_START_MAX, NodeIndex, NodeInfo, NodeSet, Overlay, PodInfo, View};
+
+/// Beside startup taints, a node has these until its kubelet and its network are up.
+const BOOT_TAINTS: [&str; 2] =
+    ["node.kubernetes.io/not-ready", "node.kubernetes.io/network-unavailable"];
 
 /// Returns when the node got the newest of the [`unknown_taints`] that keep the pod off it. Returns
 /// None if there is no such taint, or if one of them is permanent.
@@ -62,6 +67,22 @@ pub(super) fn may_get_drivers(node: NodeIndex, view: &View<'_>) -> bool {
     let restarts = |pod: &PodInfo| pod.terminating || pod.starting || pod.unready;
     view.snapshot().is_new_node(view.nodes().name(node))
         || view.pods_on(node).any(|pod| pod.is_of("DaemonSet") && restarts(pod))
+}
+
+/// Whether a node is new and healthy, and neither a cordon nor a taint keeps the pod off it, except
+/// for the taints of its start.
+pub(crate) fn boots_for(pod: &PodInfo, node: &NodeInfo, view: &View<'_>) -> bool {
+    let is_of_start = |taint: &Taint| taint.is_starting() || BOOT_TAINTS.contains(&&*taint.key);
+    let is_harmless =
+        |taint| is_of_start(taint) || !has_untolerated_taint(from_ref(taint), &pod.spec);
+    view.snapshot().is_booting(node) && !node.is_cordoned() && node.taints.iter().all(is_harmless)
+}
+
+/// Whether a node does not take the pod yet, and only because it is starting.
+pub(super) fn is_starting_for(pod: &PodInfo, node: &NodeInfo, view: &View<'_>) -> bool {
+    boots_for(pod, node, view)
+        && (has_untolerated_taint(&node.taints, &pod.spec)
+            || !Drivers::of(pod, view).are_ready_on(node))
 }
 
 /// Returns the taints that keep the pod off a node, except those that are known to be temporary.

@@ -5,6 +5,7 @@ mod behind;
 mod extenders;
 mod histories;
 mod holds;
+mod late_nodes;
 mod lost_writes;
 mod neighbours;
 mod new_databases;

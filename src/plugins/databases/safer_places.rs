@@ -10,6 +10,8 @@ use crate::placement::{
     levels_at_stake,
 };
 use crate::plugins::growth::{Growth, ZONES_WANTED};
+use crate::plugins::new_members::is_new_to;
+use crate::plugins::passing::is_starting_for;
 use crate::plugins::usable::{expected_zones, lost_hosts, new_claims, soon_usable_nodes};
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
@@ -42,7 +44,7 @@ pub(super) fn safer_places(
         |limits: &DomainLimits| usable.iter().filter(|other| limits.prefer(*other, node)).collect();
     let mut nodes: NodeSet = safer(&limits);
 
-    let cordoned = cordoned_free_hosts(&crowded, node, &usable, &limits, view);
+    let closed = closed_free_hosts(pod, &crowded, node, &usable, &limits, view);
     let mut zones = helpful_zones(pod, view, &crowded, node, &counted);
 
     // Find the level to which new volumes will tie the pod. Narrower levels can be ignored: with a
@@ -79,10 +81,10 @@ pub(super) fn safer_places(
         protecting = growth.in_growing_zones(&nodes);
     }
 
-    let can_share = !cordoned.is_empty() && can_share_host(&crowded, node, pod, view);
-    let spare_hosts = cordoned.iter().filter(|it| can_share && !protecting.contains(*it)).collect();
-    nodes.union_with(&cordoned);
-    protecting.union_with(&cordoned);
+    let can_share = !closed.is_empty() && can_share_host(&crowded, node, pod, view);
+    let spare_hosts = closed.iter().filter(|it| can_share && !protecting.contains(*it)).collect();
+    nodes.union_with(&closed);
+    protecting.union_with(&closed);
 
     let is_fatal_host = crowded.iter().any(|group| group.fills_host(node, group.units.tolerance));
     let lost_hosts = if is_fatal_host { lost_hosts(pod, view) } else { Vec::new() };
@@ -146,10 +148,12 @@ fn helpful_zones(
     if zones.is_empty() || groups.iter().any(gains) { zones } else { Vec::new() }
 }
 
-/// If `node` already has another member, returns the cordoned hosts that have none. The database
-/// may survive the loss of two members on one host. But its disruption budget allows only one
-/// eviction, so sharing a host can block the next drain.
-fn cordoned_free_hosts(
+/// If `node` already has another member, returns the cordoned hosts that have none, and for a new
+/// member the starting ones. The database may survive the loss of two members on one host. But its
+/// disruption budget allows only one eviction, so sharing a host can block the next drain. And
+/// while nodes join one by one, there may be too few yet for any place to count as safe.
+fn closed_free_hosts(
+    pod: &PodInfo,
     groups: &[Others<'_>],
     node: NodeIndex,
     usable: &NodeSet,
@@ -160,16 +164,14 @@ fn cordoned_free_hosts(
     if !has_member(node) {
         return NodeSet::default();
     }
-    let returns = |node: &NodeIndex| {
+    let opens = |node: &NodeIndex| {
         let info = view.nodes().info(*node);
-        (info.is_cordoned() || view.cordons().contains(*node))
-            && !info.taints.iter().any(Taint::is_leaving)
+        if info.is_cordoned() || view.cordons().contains(*node) {
+            return !info.taints.iter().any(Taint::is_leaving);
+        }
+        is_starting_for(pod, info, view) && is_new_to(*node, pod, view)
     };
-    usable
-        .iter()
-        .filter(returns)
-        .filter(|it| !has_member(*it) && !limits.prefer(node, *it))
-        .collect()
+    usable.iter().filter(opens).filter(|it| !has_member(*it) && !limits.prefer(node, *it)).collect()
 }
 
 /// Whether the groups are known to survive the loss of `node` with the pod on it, and the pod can

@@ -2,18 +2,14 @@
 //! member. A hold on a closed node shows neither, and a member that relied on it might never ask.
 
 use std::collections::BTreeSet;
-use std::slice::from_ref;
 
-use crate::model::{Instant, Str, Taint, later};
+use crate::model::{Instant, Str, later};
 use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::has_untolerated_taint;
+use crate::plugins::passing::boots_for;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 use crate::waiting::SHORT_WAIT;
-
-/// Beside startup taints, a node has these until its kubelet and its network are up.
-const BOOT_TAINTS: [&str; 2] =
-    ["node.kubernetes.io/not-ready", "node.kubernetes.io/network-unavailable"];
 
 impl Scheduler {
     /// The node on which room is held for a pod, if that node is known to be starting.
@@ -61,14 +57,9 @@ impl Scheduler {
 fn is_starting(node: NodeIndex, pod: &PodInfo, view: &View<'_>) -> bool {
     let snapshot = view.snapshot();
     let info = view.nodes().info(node);
-    let is_of_start = |taint: &Taint| taint.is_starting() || BOOT_TAINTS.contains(&&*taint.key);
-    let mut taints =
-        info.taints.iter().filter(|it| has_untolerated_taint(from_ref(*it), &pod.spec));
     let created = snapshot.times_of(&info.name).created;
-    snapshot.is_booting(info)
-        && !info.is_cordoned()
-        && taints.clone().all(is_of_start)
-        && (taints.next().is_some()
+    boots_for(pod, info, view)
+        && (has_untolerated_taint(&info.taints, &pod.spec)
             || created.is_some_and(|time| snapshot.time < later(time, SHORT_WAIT))
             || Drivers::of(pod, view).are_ready_on(info))
 }
