@@ -305,6 +305,11 @@ impl Evictions {
             Outcome::Applied(_) if step == EvictionStep::Mark => {
                 RoundState::Due(now, EvictionStep::Delete)
             }
+            // The victim is too large for the condition, but a deletion adds fewer bytes. Nobody
+            // has forbidden this eviction, and the condition would fail again in each later round.
+            Outcome::Refused { code: 413, .. } if step == EvictionStep::Mark => {
+                RoundState::Due(now, EvictionStep::Delete)
+            }
             Outcome::Applied(_) => {
                 victim.report(calls, now);
                 RoundState::Leaving

@@ -55,14 +55,20 @@ fn next(cluster: &mut Cluster) -> (EffectId, &'static str) {
     (effects[0].id, kind)
 }
 
-/// Nominates the node and marks the victim; returns the call that deletes it.
-fn deleting(cluster: &mut Cluster) -> EffectId {
+/// Nominates the node; returns the call that marks the victim.
+fn marking(cluster: &mut Cluster) -> EffectId {
     let (nomination, kind) = next(cluster);
     assert_eq!(kind, "nominate");
     assert_eq!(cluster.advance(), [], "nobody leaves before the nomination is written");
     cluster.answer_with(nomination, Outcome::Applied(None), Some(nominated(6)));
     let (mark, kind) = next(cluster);
     assert_eq!(kind, "mark");
+    mark
+}
+
+/// Nominates the node and marks the victim; returns the call that deletes it.
+fn deleting(cluster: &mut Cluster) -> EffectId {
+    let mark = marking(cluster);
     cluster.answer(mark, Outcome::Applied(None));
     let (delete, kind) = next(cluster);
     assert_eq!(kind, "delete");
@@ -327,6 +333,36 @@ fn a_pod_that_cannot_be_evicted_is_replaced_by_another_one() {
     let effects = cluster.advance();
     let next = |effect: &Effect| matches!(&effect.op, Op::Nominate { node, .. } if &**node == "n2");
     assert!(effects.iter().any(next), "{effects:?}");
+}
+
+#[test]
+fn a_victim_that_is_too_large_for_the_condition_is_deleted_without_it() {
+    let mut cluster = full_cluster_with(1);
+    let mark = marking(&mut cluster);
+    cluster.answer(mark, refused(413));
+    let (delete, kind) = next(&mut cluster);
+    assert_eq!(kind, "delete");
+    cluster.answer(delete, Outcome::Applied(None));
+
+    // The victim does not say that it was preempted. Still, `c` need not leave too.
+    cluster.see(&leaving(7));
+    cluster.wait(2 * REFUSED_FOR);
+    assert_eq!(cluster.advance(), []);
+    cluster.see_deleted("b");
+    cluster.wait(Duration::from_secs(10));
+    assert_eq!(next(&mut cluster).1, "bind");
+}
+
+#[test]
+fn a_victim_stays_if_its_condition_is_forbidden_or_it_is_too_large_to_be_deleted() {
+    let check = |call: fn(&mut Cluster) -> EffectId, code: u16| {
+        let mut cluster = full_cluster();
+        let call = call(&mut cluster);
+        cluster.answer(call, refused(code));
+        assert_eq!(next(&mut cluster).1, "take back", "{code}");
+    };
+    check(marking, 403);
+    check(deleting, 413);
 }
 
 #[test]
