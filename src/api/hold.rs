@@ -33,7 +33,7 @@ pub(crate) const DEFAULT_HOLD_PRIORITY_CLASS: &str = "quorate";
 /// No hold lasts longer, even if a pod never ends. The exception is that of an ordered volume.
 pub(crate) const LIFETIME_MAX: Duration = Duration::from_secs(60 * 60);
 
-/// Why room is held.
+/// Why room is held. `scheduler/holds/properties.rs` says how the holds of each purpose behave.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose {
     /// Pods of lower priority are leaving the node for the member.
@@ -52,31 +52,6 @@ pub(crate) enum Purpose {
     Wait,
     /// The second pod of a hold. It has a lower priority, and lasts until the old pod is gone.
     Overlap,
-}
-
-/// How holds of one purpose behave. The numbers are the columns of [`Purpose::properties`].
-pub(crate) struct Properties {
-    name: &'static str,
-    /// (1) The hold begins for a pod that exists already, and not for a successor.
-    pub is_for_pending: bool,
-    /// (2) It begins when the member's node is chosen, and takes a turn in the line for holds.
-    pub is_for_binding: bool,
-    /// (3) It may keep out higher priorities too, and the next member may reuse its pod.
-    pub guards_new_volume: bool,
-    /// (4) After the attempt has failed, a hold for a start on the same node may replace it.
-    pub is_of_one_attempt: bool,
-    /// (5) It keeps the room only while the member still fits there.
-    pub must_fit: bool,
-    /// (6) It yields to a pod that is being bound to the same node.
-    pub is_fallback: bool,
-    /// (7) Its node is closed, and the member is tried first when the node opens.
-    pub awaits_node: bool,
-    /// (8) The controller alone decides whether the next pod comes, and which scheduler it names.
-    pub awaits_controller: bool,
-    /// (9) No limit refuses it, and it fails unless it keeps out all pods that wait for the room.
-    pub is_essential: bool,
-    /// (10) A new leader takes it over from its pod.
-    pub is_adopted: bool,
 }
 
 /// The room that a hold keeps.
@@ -103,40 +78,28 @@ impl Purpose {
         Self::Overlap,
     ];
 
-    /// A new purpose needs a row here, and an end in `Scheduler::end_of`.
-    #[rustfmt::skip]
-    pub(crate) fn properties(self) -> Properties {
-        const Y: bool = true;
-        const N: bool = false;
-        let (name, row) = match self {
-            //                                  1  2  3  4  5  6  7  8  9  10
-            Self::Preemption => ("Preemption", [Y, N, N, Y, N, N, N, N, N, Y]),
-            Self::Volume     => ("Volume",     [Y, Y, Y, Y, N, N, N, N, N, Y]),
-            Self::Binding    => ("Binding",    [Y, Y, N, Y, N, N, N, N, N, Y]),
-            Self::Start      => ("Start",      [Y, N, N, N, Y, N, Y, N, N, Y]),
-            Self::Wait       => ("Wait",       [Y, N, N, N, Y, Y, N, N, N, Y]),
-            Self::Restart    => ("Restart",    [N, N, N, N, Y, N, N, Y, N, Y]),
-            Self::Move       => ("Move",       [N, N, N, N, N, N, N, N, Y, Y]),
-            Self::Overlap    => ("Overlap",    [Y, N, N, N, N, N, N, N, N, N]),
-        };
-        let [is_for_pending, is_for_binding, guards_new_volume, is_of_one_attempt, must_fit,
-            is_fallback, awaits_node, awaits_controller, is_essential, is_adopted] = row;
-        Properties {
-            name, is_for_pending, is_for_binding, guards_new_volume, is_of_one_attempt, must_fit,
-            is_fallback, awaits_node, awaits_controller, is_essential, is_adopted,
+    /// The value of the annotation `HELD_BECAUSE`. A new leader reads it, so it must not change.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Preemption => "Preemption",
+            Self::Volume => "Volume",
+            Self::Binding => "Binding",
+            Self::Start => "Start",
+            Self::Restart => "Restart",
+            Self::Move => "Move",
+            Self::Wait => "Wait",
+            Self::Overlap => "Overlap",
         }
     }
 
-    pub(crate) fn name(self) -> &'static str {
-        self.properties().name
+    /// Whether the member's controller alone decides if the next pod comes, and which scheduler
+    /// that pod names.
+    pub(crate) fn awaits_controller(self) -> bool {
+        self == Self::Restart
     }
 }
 
 impl HeldRoom {
-    pub(crate) fn properties(&self) -> Properties {
-        self.purpose.properties()
-    }
-
     /// Room for a member whose pod exists already.
     pub(crate) fn for_pending(member: &PodKey, node: &Str, purpose: Purpose) -> Self {
         Self {

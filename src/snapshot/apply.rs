@@ -130,7 +130,7 @@ impl Snapshot {
         }
         self.set_waiting(&pod);
         let held = held.filter(|_| pod.is_hold());
-        if let Some(held) = held.as_ref().filter(|held| held.properties().awaits_controller) {
+        if let Some(held) = held.as_ref().filter(|held| held.purpose.awaits_controller()) {
             self.old_nodes.insert(held.member.clone(), held.node.clone());
         }
         if !pod.nominated_node.is_empty() {

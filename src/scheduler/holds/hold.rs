@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::HoldState;
 use super::overlap::{Barrier, Overlap};
+use super::properties::Precedence;
 use super::raising::{RAISED_SUFFIX, Raise};
 use super::successors::Readiness;
 use crate::api::hold::HeldRoom;
@@ -36,6 +37,7 @@ pub(super) struct Hold {
     /// When a new volume was last seen to be ordered for the member on this node.
     pub ordered_until: Option<Instant>,
     /// Until when the member's new volume needs this room, whatever the purpose of the hold is.
+    /// `volumes.rs` sets this time, and [`Hold::properties`] says what follows from it.
     pub volume_until: Option<Instant>,
     /// Since when the watch has reported the normal or high-priority hold pod as nominated here.
     pub kept_since: Option<Instant>,
@@ -221,29 +223,45 @@ impl Hold {
 
     /// Whether the held node has room for both the member and `others`: now, and after the pods
     /// that preempt there have replaced their victims. At a new volume, only the pods count that
-    /// are sure to stay, because the room of the others can be free at any moment.
+    /// are sure to stay.
     pub(super) fn fits_beside(&self, others: &[Arc<PodInfo>], cache: &Cache) -> bool {
         let view = cache.snapshot.view();
-        let is_at_volume = self.volume_until.is_some();
-        let Some(node) = view.nodes().find_present(&self.room.node) else { return is_at_volume };
-        let own = self.model.template.priority;
-        let comes_first = |pod: &&Arc<PodInfo>| {
-            let priority = pod.template.priority;
-            let is_stand_in = cache.pod(&pod.uid).is_none();
-            !is_stand_in && (priority > own || (priority == own && self.is_displaced))
+        let only_staying_pods = self.properties().yields_only_to_staying_pods;
+        // If the Node is deleted, no pod is sure to stay on it.
+        let Some(node) = view.nodes().find_present(&self.room.node) else {
+            return only_staying_pods;
         };
-        let goes = |it: &&Arc<PodInfo>| it.terminating || (is_at_volume && it.node_name.is_empty());
+        let may_leave = |pod: &&Arc<PodInfo>| {
+            let is_being_bound = pod.node_name.is_empty();
+            pod.terminating || (only_staying_pods && is_being_bound)
+        };
         // A member that is being bound is on the node already, and must not count twice.
-        let is_extra = |it: &&Arc<PodInfo>| goes(it) || !self.is_on_node(&it.uid, &cache.snapshot);
+        let is_extra =
+            |pod: &&Arc<PodInfo>| may_leave(pod) || !self.is_on_node(&pod.uid, &cache.snapshot);
 
         demands(self.model.template.usage.requested.iter(), &view).iter().all(|demand| {
             let add = |sum: i64, pod: &Arc<PodInfo>| sum.saturating_add(demand.of(pod));
-            let freed = view.pods_on(node).filter(goes).fold(0, add);
-            let preemptors = cache.snapshot.nominated_for(&self.room.node).filter(comes_first);
-            let growth = preemptors.fold(0, add).saturating_sub(freed).max(0);
-            let needed = demand.request.saturating_add(if is_at_volume { -freed } else { growth });
+            let freed = view.pods_on(node).filter(may_leave).fold(0, add);
+            let needed = if only_staying_pods {
+                demand.request.saturating_sub(freed)
+            } else {
+                let nominated = cache.snapshot.nominated_for(&self.room.node);
+                let preemptors = nominated.filter(|pod| self.yields_to_nominated(pod, cache));
+                let growth = preemptors.fold(0, add).saturating_sub(freed).max(0);
+                demand.request.saturating_add(growth)
+            };
             others.iter().filter(is_extra).fold(needed, add) <= demand.left(node)
         })
+    }
+
+    /// Whether a pod that is nominated to the held node gets its room before the member does.
+    fn yields_to_nominated(&self, pod: &PodInfo, cache: &Cache) -> bool {
+        // The stand-in of another hold is no real pod. `count` settles the order among holds.
+        if cache.pod(&pod.uid).is_none() {
+            return false;
+        }
+        let own = self.model.template.priority;
+        pod.template.priority > own || (pod.template.priority == own && self.is_displaced)
     }
 
     fn set_counted(&mut self, is_counted: bool, snapshot: &mut Snapshot) {
@@ -279,7 +297,7 @@ pub(super) fn follow<'a>(
     }
     for (namespace, holds) in by_namespace {
         let mut claimed = cache.requests.of(&namespace);
-        for hold in holds.iter().filter(|hold| hold.room.properties().awaits_controller) {
+        for hold in holds.iter().filter(|hold| hold.properties().awaits_controller) {
             if cache.pod(&hold.room.predecessor).or_else(|| hold.heir(cache)).is_none() {
                 claimed.add(&hold.model.template.usage.requested);
             }
@@ -298,9 +316,10 @@ pub(super) fn follow<'a>(
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
     holds.sort_by_cached_key(|hold| {
-        let at_volume = hold.volume_until.map(|_| hold.since);
-        let yields = hold.room.properties().is_fallback && at_volume.is_none();
-        let has_choice = hold.room.properties().awaits_node && at_volume.is_none();
+        let precedence = hold.properties().precedence;
+        let at_volume = (precedence == Precedence::NewVolume).then_some(hold.since);
+        let yields = precedence == Precedence::Fallback;
+        let has_choice = precedence == Precedence::ClosedNode;
         let rank = Reverse(hold.model.template.priority);
         let is_gone = hold.heir(cache).is_none();
         (yields, rank, has_choice, at_volume.is_some(), hold.is_displaced, is_gone, at_volume)
@@ -310,7 +329,7 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
     for hold in holds {
         let is_vacant = !hold.is_on_node(&hold.room.predecessor, &cache.snapshot);
         let mut is_counted = is_vacant && !hold.has_heir_on_node(cache);
-        let must_fit = hold.volume_until.is_some() || hold.room.properties().must_fit;
+        let must_fit = hold.properties().must_fit;
         let others = counted.entry(hold.room.node.clone()).or_default();
         if must_fit && is_counted {
             is_counted = hold.fits_beside(others, cache);

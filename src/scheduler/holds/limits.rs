@@ -48,7 +48,7 @@ impl Holds {
                 || matches!(phase, Some(Phase::Securing(Stage::Held(_))))
         };
         let mut turns = Turns::default();
-        let for_bindings = self.table.values().filter(|hold| hold.room.properties().is_for_binding);
+        let for_bindings = self.table.values().filter(|hold| hold.properties().is_for_binding);
         for_bindings.filter(has_turn).for_each(|hold| turns.add(&hold.room.member.namespace));
         turns
     }

@@ -10,6 +10,7 @@ mod line;
 mod orders;
 mod overlap;
 mod passing;
+mod properties;
 mod purposes;
 mod raising;
 mod securing;
@@ -26,6 +27,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use self::hold::{Hold, covers};
 use self::line::Line;
+use self::properties::Properties;
 pub(super) use self::securing::{Arrivals, Stage};
 use self::successors::{NextScheduler, Readiness};
 use super::Scheduler;
@@ -114,16 +116,18 @@ impl Holds {
 
     /// The members whose holds require a pending pod. Yields nothing until the next check is due.
     pub(super) fn pending_members(&self, now: Instant) -> impl Iterator<Item = &PodKey> {
-        let rooms = self.table.values().map(|hold| &hold.room).filter(move |room| {
-            let kind = room.properties();
-            kind.is_for_pending && !kind.guards_new_volume && self.next_check <= now
+        let holds = self.table.values().filter(move |hold| {
+            // A hold for a volume can outlive the pod, because it awaits the pod's successor.
+            let needs_pod =
+                hold.properties().is_for_pending && hold.room.purpose != Purpose::Volume;
+            needs_pod && self.next_check <= now
         });
-        rooms.map(|room| &room.member)
+        holds.map(|hold| &hold.room.member)
     }
 
     /// The time between two checks of all holds. It grows with the number of holds.
     fn pause(&self) -> Duration {
-        let for_bindings = self.table.values().filter(|hold| hold.room.properties().is_for_binding);
+        let for_bindings = self.table.values().filter(|hold| hold.properties().is_for_binding);
         let in_burst = pause_for(for_bindings.count(), WITHOUT_PAUSE_MAX, PAUSE_FOR_HOLD);
         in_burst.min(PAUSE_MAX).max(pause_for(self.table.len(), CROWD_FROM, PAUSE_IN_CROWD))
     }
@@ -175,12 +179,13 @@ impl Scheduler {
     pub(super) fn keep_room(&mut self, room: HeldRoom, model: &Arc<PodInfo>, now: Instant) {
         let key = key_of(&room);
         let old = self.holds.table.get(&key);
-        let is_off = self.holds.settings.is_none() && !room.properties().is_essential;
+        let is_essential = Properties::of(room.purpose).is_essential;
+        let is_off = self.holds.settings.is_none() && !is_essential;
         if is_off || old.is_some_and(|old| old.room == room && covers(&old.model, model)) {
             return;
         }
         let is_new = old.is_none();
-        if is_new && !room.properties().is_essential && !self.holds.has_slot(&model.key.namespace) {
+        if is_new && !is_essential && !self.holds.has_slot(&model.key.namespace) {
             let calls = &mut self.binder.calls;
             return report_failure(OwnPodKind::Hold, Some(model), AT_LIMIT, calls, now);
         }
@@ -231,7 +236,7 @@ impl Scheduler {
         for hold in table.values_mut() {
             hold.volume_until = self.follow_volume(hold, now);
             hold.is_crowded_out = self.is_crowded_out(hold);
-            hold.may_lose_heir = hold.room.properties().awaits_controller
+            hold.may_lose_heir = hold.properties().awaits_controller
                 && hold.heir(&self.cache).is_none()
                 && self.next_scheduler(&hold.model) != NextScheduler::Quorate;
         }
@@ -276,9 +281,12 @@ impl Scheduler {
 
     /// Ends the purpose of a hold. If a new volume needs the room, the hold stays for that.
     fn give_up_hold(&mut self, key: &HoldKey, now: Instant) {
-        match self.holds.table.get_mut(key).filter(|hold| hold.volume_until.is_some()) {
-            Some(hold) => (hold.room.purpose, hold.changed) = (Purpose::Volume, now),
-            None => _ = self.end_hold(key, now),
+        let Some(hold) = self.holds.table.get_mut(key) else { return };
+        if hold.properties().outlasts_purpose {
+            hold.room.purpose = Purpose::Volume;
+            hold.changed = now;
+        } else {
+            self.end_hold(key, now);
         }
     }
 

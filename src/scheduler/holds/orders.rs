@@ -7,6 +7,7 @@ use rustc_hash::FxHashSet;
 use super::hold::{Hold, covers, is_as_large};
 use super::limits::HOLDS_MAX;
 use super::overlap::Barrier;
+use super::properties::Properties;
 use super::raising::{RAISED_PRIORITY, RAISED_SUFFIX};
 use super::{AT_LIMIT, HoldSettings, HoldState, Holds, key_of};
 use crate::api::hold::{HeldRoom, Purpose};
@@ -28,7 +29,7 @@ impl Holds {
         let left = keeper.adopt(OwnPodKind::Hold);
         let Some(settings) = &self.settings else { return };
         for shown in left {
-            let room = shown.room.filter(|room| room.properties().is_adopted);
+            let room = shown.room.filter(|room| Properties::of(room.purpose).is_adopted);
             let (Some(room), Some(pod)) = (room, cache.pod(&shown.uid)) else { continue };
             let lacks_pod = |hold: &Hold| {
                 keeper.get(&PodKey::new(settings.namespace.clone(), &*hold.pod_name)).is_none()

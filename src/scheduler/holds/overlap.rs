@@ -6,6 +6,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use super::properties::Properties;
 use crate::api::hold::HeldRoom;
 use crate::api::is_default_scheduler;
 use crate::framework::Framework;
@@ -62,7 +63,10 @@ impl Overlap<'_> {
                 return if priority == own { Barrier::Full } else { Barrier::Against(pod.clone()) };
             }
             // Try blocking only lower priorities, except for a move, whose hold must block all.
-            let lower = priority.checked_sub(1).filter(|_| !self.room.properties().is_essential);
+            if Properties::of(self.room.purpose).is_essential {
+                break;
+            }
+            let lower = priority.checked_sub(1);
             rival = lower.and_then(|lower| self.highest_rival(framework, lower));
         }
         without_hold

@@ -5,6 +5,7 @@
 //! reuses the pod of a hold whose member has just been bound, which takes one call.
 
 use super::hold::Hold;
+use super::properties::Properties;
 use crate::api::hold::HeldRoom;
 use crate::cache::{Cache, PodState};
 use crate::model::{PodKey, Str};
@@ -16,7 +17,7 @@ impl Hold {
     /// Other hold pods are deleted: older kube-schedulers need that event to retry pending pods.
     pub(super) fn has_served(&self, cache: &Cache) -> bool {
         let is_bound = |uid: &str| cache.state(uid) == Some(&PodState::Bound);
-        self.room.properties().guards_new_volume
+        self.properties().shares_pod
             && self.since == self.changed
             && self.kept_since.is_some()
             && self.heir(cache).is_some_and(|member| is_bound(&member.uid))
@@ -33,7 +34,7 @@ impl Scheduler {
             let other = PodKey::new(namespace.clone(), hold.name_of_pod(!hold.is_raised()));
             // Require a different node: the watch can confirm reuse only if the nomination changes.
             hold.room.node != room.node
-                && room.properties().guards_new_volume
+                && Properties::of(room.purpose).shares_pod
                 && old.usage.requested == new.usage.requested
                 && (&old.priority_class, old.priority) == (&new.priority_class, new.priority)
                 && self.holds.pod_of(hold).is_some_and(|pod| self.keeper.is_at_rest(&pod))

@@ -125,12 +125,11 @@ impl Scheduler {
         let chosen = heir.and_then(|pod| snapshot.node_of(&pod.uid));
         let is_chosen = chosen.is_some_and(|chosen| snapshot.nodes().name(chosen) == node);
         // While Quorate binds this pod, the hold stays, whichever scheduler the next pod names.
-        let is_being_bound =
-            is_chosen && (hold.volume_until.is_some() || hold.room.properties().is_for_binding);
+        let is_being_bound = is_chosen && hold.properties().stays_during_binding;
         if is_over || (!is_being_bound && self.is_lost_to_quorate(hold.latest_pod(&self.cache))) {
             return None;
         }
-        if hold.volume_until.is_some() {
+        if hold.properties().outlasts_purpose {
             return hold.volume_until;
         }
 

@@ -63,8 +63,7 @@ impl Scheduler {
         let changes = holds.changes;
         let view = &self.cache.snapshot.view();
 
-        for hold in holds.table.values_mut().filter(|hold| hold.room.properties().guards_new_volume)
-        {
+        for hold in holds.table.values_mut().filter(|hold| hold.properties().may_be_raised) {
             let is_due = |raise: Raise| raise.next_look(changes).is_some_and(|due| due <= now);
             let has_failed = matches!(hold.state, HoldState::Failed(_));
             let is_paused =

@@ -65,11 +65,14 @@ impl Scheduler {
     /// Whether a pod needs a hold before its binding begins. If holds are enabled, it does when it
     /// or a pod beside it gets a new volume, or when a rival could take its room.
     pub(in crate::scheduler) fn must_secure(&self, pod: &PodInfo, decision: &Decision) -> bool {
-        let has_volume = |it: &Hold| it.volume_until.is_some() && it.room.node == decision.node;
-        let is_for_good = !decision.claims.is_empty() || self.holds.table.values().any(has_volume);
-        self.holds.settings.is_some()
-            && !planted(Bug::ClaimBeforeHold)
-            && (is_for_good || !self.rivals_of(pod, &decision.node).is_empty())
+        if self.holds.settings.is_none() || planted(Bug::ClaimBeforeHold) {
+            return false;
+        }
+        let secures_node =
+            |hold: &Hold| hold.properties().secures_whole_node && hold.room.node == decision.node;
+        !decision.claims.is_empty()
+            || self.holds.table.values().any(secures_node)
+            || !self.rivals_of(pod, &decision.node).is_empty()
     }
 
     /// Reuses the pod's hold on its chosen node, or puts the pod in line for a new hold.
@@ -114,9 +117,10 @@ impl Scheduler {
             if has_hold {
                 // Free the room held here for members that wait for a safer node, so that they
                 // cannot displace this pod. They get the room back later if they still fit.
-                let is_wait = |room: &HeldRoom| room.properties().is_fallback && room.node == *node;
-                for hold in self.holds.table.values_mut().filter(|hold| is_wait(&hold.room)) {
-                    hold.uncount(&mut self.cache.snapshot);
+                for hold in self.holds.table.values_mut() {
+                    if hold.properties().yields_to_bindings && hold.room.node == *node {
+                        hold.uncount(&mut self.cache.snapshot);
+                    }
                 }
             }
             let update = self.binder.recheck(&uid, &self.cache, now);
@@ -239,7 +243,8 @@ impl Scheduler {
         match hold.state {
             HoldState::Pending => false,
             HoldState::Set { .. } => {
-                let is_early = hold.volume_until.is_some() && self.binds_unseen(&hold.room.node);
+                let is_early =
+                    hold.properties().secures_whole_node && self.binds_unseen(&hold.room.node);
                 hold.kept_since.is_some() && !is_early
             }
             // A refused hold with the raised priority is tried again with the member's priority.
@@ -264,9 +269,12 @@ impl Scheduler {
         let purpose = if binding.claims.is_empty() { Purpose::Binding } else { Purpose::Volume };
         // An existing hold keeps its purpose, unless it can become one for a volume: only that kind
         // can get a higher priority.
-        let old = self.hold_of_binding(uid).map(|old| old.room.clone());
-        let old = old.filter(|old| purpose == Purpose::Binding || !old.properties().is_for_pending);
-        let room = old.unwrap_or_else(|| HeldRoom::for_pending(&pod.key, &binding.node, purpose));
+        let room = match self.hold_of_binding(uid) {
+            Some(old) if purpose == Purpose::Binding || !old.properties().is_for_pending => {
+                old.room.clone()
+            }
+            _ => HeldRoom::for_pending(&pod.key, &binding.node, purpose),
+        };
         self.keep_room(room, &pod, now);
         self.enter(uid, Phase::Securing(Stage::Held(None)), now);
     }

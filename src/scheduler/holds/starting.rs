@@ -37,7 +37,7 @@ impl Scheduler {
         }
         // Replace only a hold left by a failed binding or preemption: such a hold would end anyway.
         let old = node.as_ref().and_then(|node| self.holds.get(&pod.key, node));
-        let is_free = old.is_none_or(|old| old.room.properties().is_of_one_attempt);
+        let is_free = old.is_none_or(|old| old.properties().is_of_one_attempt);
         if let Some(node) = node.filter(|_| is_free) {
             self.keep_room(HeldRoom::for_pending(&pod.key, &node, Purpose::Start), pod, now);
             self.count_holds();
@@ -61,7 +61,7 @@ impl Scheduler {
     /// Otherwise another member could take that zone first, and both would compete for room again.
     pub(super) fn call_members_of_open_nodes(&mut self) {
         let view = self.cache.snapshot.view();
-        for hold in self.holds.table.values().filter(|hold| hold.room.properties().awaits_node) {
+        for hold in self.holds.table.values().filter(|hold| hold.properties().awaits_node) {
             if let Some(pod) = hold.heir(&self.cache)
                 && let Some(node) = view.nodes().find(&hold.room.node)
                 && !is_about_to_open(node, pod, &Drivers::of(pod, &view), &view)
@@ -77,7 +77,7 @@ impl Scheduler {
     }
 
     pub(in crate::scheduler) fn holders_of_starts(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
-        let holds = self.holds.table.values().filter(|hold| hold.room.properties().awaits_node);
+        let holds = self.holds.table.values().filter(|hold| hold.properties().awaits_node);
         holds.filter_map(|hold| hold.heir(&self.cache))
     }
 
