@@ -1,13 +1,11 @@
 //! One hold: the member that it keeps room for, and how Quorate's snapshot reserves that room.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::HoldState;
 use super::overlap::{Barrier, Overlap};
-use super::properties::Precedence;
 use super::raising::{RAISED_SUFFIX, Raise};
 use super::successors::Readiness;
 use crate::api::hold::HeldRoom;
@@ -210,14 +208,14 @@ impl Hold {
     }
 
     /// Whether the member's new pod is being bound to the held node, or preempts there.
-    fn has_heir_on_node(&self, cache: &Cache) -> bool {
+    pub(super) fn has_heir_on_node(&self, cache: &Cache) -> bool {
         let snapshot = &cache.snapshot;
         self.heir(cache).is_some_and(|pod| {
             self.is_on_node(&pod.uid, snapshot) || snapshot.is_nominated(&pod.uid, &self.room.node)
         })
     }
 
-    fn is_on_node(&self, uid: &str, snapshot: &Snapshot) -> bool {
+    pub(super) fn is_on_node(&self, uid: &str, snapshot: &Snapshot) -> bool {
         snapshot.node_of(uid).is_some_and(|node| *snapshot.nodes().name(node) == self.room.node)
     }
 
@@ -256,7 +254,7 @@ impl Hold {
 
     /// Whether a pod that is nominated to the held node gets its room before the member does.
     fn yields_to_nominated(&self, pod: &PodInfo, cache: &Cache) -> bool {
-        // The stand-in of another hold is no real pod. `count` settles the order among holds.
+        // The stand-in of another hold is no real pod. `counting.rs` orders the holds.
         if cache.pod(&pod.uid).is_none() {
             return false;
         }
@@ -264,7 +262,8 @@ impl Hold {
         pod.template.priority > own || (pod.template.priority == own && self.is_displaced)
     }
 
-    fn set_counted(&mut self, is_counted: bool, snapshot: &mut Snapshot) {
+    /// Adds or removes the pod that reserves the room in the snapshot.
+    pub(super) fn set_counted(&mut self, is_counted: bool, snapshot: &mut Snapshot) {
         if !is_counted || self.stand_in.as_ref().is_some_and(|pod| pod.key != self.heir_name) {
             self.uncount(snapshot);
         }
@@ -303,47 +302,6 @@ pub(super) fn follow<'a>(
             }
         }
         holds.into_iter().for_each(|hold| hold.follow(cache, readiness, &claimed, now));
-    }
-}
-
-/// Reserves each hold's room in the snapshot, unless a pod of its member already has that room.
-///
-/// A restarting or waiting member gets room only if it still fits, or two holds would block each
-/// other from the last free place. Higher priorities go first, and among equals, members with a
-/// pending pod. One that has already lost its room goes later, or it would take that of another. So
-/// does one with a new volume, which has no data. Of two such holds, the older one goes first. Then
-/// comes one that waits for the node to open, and last one that only waits for a safer node.
-pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
-    let mut holds: Vec<&mut Hold> = holds.collect();
-    holds.sort_by_cached_key(|hold| {
-        let precedence = hold.properties().precedence;
-        let at_volume = (precedence == Precedence::NewVolume).then_some(hold.since);
-        let yields = precedence == Precedence::Fallback;
-        let has_choice = precedence == Precedence::ClosedNode;
-        let rank = Reverse(hold.model.template.priority);
-        let is_gone = hold.heir(cache).is_none();
-        (yields, rank, has_choice, at_volume.is_some(), hold.is_displaced, is_gone, at_volume)
-    });
-
-    let mut counted: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();
-    for hold in holds {
-        let is_vacant = !hold.is_on_node(&hold.room.predecessor, &cache.snapshot);
-        let mut is_counted = is_vacant && !hold.has_heir_on_node(cache);
-        let must_fit = hold.properties().must_fit;
-        let others = counted.entry(hold.room.node.clone()).or_default();
-        if must_fit && is_counted {
-            is_counted = hold.fits_beside(others, cache);
-            others.extend(is_counted.then(|| hold.model.clone()));
-            hold.is_displaced = !is_counted && (hold.is_displaced || !hold.fits_beside(&[], cache));
-        } else if must_fit {
-            // A member keeps its turn while it is being bound, or a later hold would undo that.
-            let heir = hold.heir(cache).filter(|it| it.node_name.is_empty());
-            others.extend(heir.filter(|it| hold.is_on_node(&it.uid, &cache.snapshot)).cloned());
-        }
-        hold.set_counted(is_counted, &mut cache.snapshot);
-        if is_counted || hold.has_heir_on_node(cache) {
-            hold.freed = None;
-        }
     }
 }
 

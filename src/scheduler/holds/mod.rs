@@ -4,6 +4,7 @@
 //! kube-scheduler sees a gated pod with a nomination. The scheduling loop regularly checks all
 //! holds and ends those no longer needed, so no caller has to release a hold.
 
+mod counting;
 mod hold;
 mod limits;
 mod line;
@@ -265,7 +266,7 @@ impl Scheduler {
 
     /// Updates the room that holds reserve in the snapshot. Call when a pod gets or loses a node.
     pub(super) fn count_holds(&mut self) {
-        hold::count(self.holds.table.values_mut(), &mut self.cache);
+        counting::count(self.holds.table.values_mut(), &mut self.cache);
     }
 
     /// Requests the hold pods that are needed now. Returns when to call again.

@@ -52,7 +52,7 @@ pub(super) struct Properties {
     pub yields_only_to_staying_pods: bool,
 }
 
-/// What a member loses with its held room. `hold::count` orders the holds by this.
+/// What a member loses with its held room. `counting.rs` orders the holds by this.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Precedence {
     /// The member restarts on the node, or has chosen it.
