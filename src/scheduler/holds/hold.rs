@@ -33,7 +33,7 @@ pub(super) struct Hold {
     /// When the hold got its present purpose.
     pub changed: Instant,
     /// When a new volume was last seen to be ordered for the member on this node.
-    pub ordered_until: Option<Instant>,
+    pub volume_ordered_at: Option<Instant>,
     /// Until when the member's new volume needs this room, whatever the purpose of the hold is.
     /// `volumes.rs` sets this time, and [`Hold::properties`] says what follows from it.
     pub volume_until: Option<Instant>,
@@ -82,7 +82,7 @@ impl Hold {
             model,
             since: now,
             changed: now,
-            ordered_until: None,
+            volume_ordered_at: None,
             volume_until: None,
             kept_since: None,
             raise: None,

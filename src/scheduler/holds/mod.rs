@@ -30,7 +30,7 @@ use self::hold::{Hold, covers};
 use self::line::Line;
 use self::properties::Properties;
 pub(super) use self::securing::{Arrivals, Stage};
-use self::successors::{NextScheduler, Readiness};
+use self::successors::Readiness;
 use super::Scheduler;
 pub(super) use super::own_pods::OrderState as HoldState;
 use super::own_pods::report_failure;
@@ -204,7 +204,7 @@ impl Scheduler {
                 hold.pod_name = old.pod_name;
                 hold.kept_since = old.kept_since;
             }
-            hold.ordered_until = old.ordered_until;
+            hold.volume_ordered_at = old.volume_ordered_at;
             hold.volume_until = old.volume_until;
         }
         self.holds.table.insert(key, hold);
@@ -232,16 +232,8 @@ impl Scheduler {
         }
 
         hold::follow(self.holds.table.values_mut(), &self.cache, &self.holds.readiness, now);
-        // The table is taken out so that its holds can change. Nothing in the loop may read it.
-        let mut table = std::mem::take(&mut self.holds.table);
-        for hold in table.values_mut() {
-            hold.volume_until = self.follow_volume(hold, now);
-            hold.is_crowded_out = self.is_crowded_out(hold);
-            hold.may_lose_heir = hold.properties().awaits_controller
-                && hold.heir(&self.cache).is_none()
-                && self.next_scheduler(&hold.model) != NextScheduler::Quorate;
-        }
-        self.holds.table = table;
+        self.follow_volumes(now);
+        self.follow_next_schedulers();
         self.count_holds();
         let ends = self.holds.table.iter().map(|(key, hold)| (self.end_of(hold), key));
         let (kept, ended): (Vec<_>, Vec<_>) = ends.partition(|(end, _)| *end > Some(now));

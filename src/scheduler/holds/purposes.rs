@@ -133,7 +133,7 @@ impl Scheduler {
             return hold.volume_until;
         }
 
-        let latest = hold.ordered_until.unwrap_or(hold.since).plus(LIFETIME_MAX);
+        let latest = hold.volume_ordered_at.unwrap_or(hold.since).plus(LIFETIME_MAX);
         let index = snapshot.nodes().find_present(node)?;
         // A pending pod that is being deleted counts as gone.
         let queued = heir.and_then(|pod| self.queue.get(&pod.uid));
@@ -143,7 +143,7 @@ impl Scheduler {
             // The pod is gone. Await a replacement if its volume exists or is being provisioned.
             (Purpose::Volume, None) => {
                 let is_wanted = snapshot.groups().is_wanted_by_set(member) == Some(true);
-                let since = hold.unclaimed_since.or(hold.ordered_until).unwrap_or(hold.changed);
+                let since = hold.unclaimed_since.or(hold.volume_ordered_at).unwrap_or(hold.changed);
                 let has_volume = has_volume_on(&hold.model, node, &snapshot.view());
                 return (is_wanted && has_volume).then(|| since.plus(replaced_within(&hold.model)));
             }

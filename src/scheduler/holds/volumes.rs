@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use super::hold::Hold;
-use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose::Move, Purpose::Volume};
+use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose};
 use crate::model::{Instant, Str};
 use crate::plugins::reaching_claims_of;
 use crate::plugins::usable::selected_node;
@@ -15,6 +15,17 @@ use crate::scheduler::Scheduler;
 use crate::scheduler::rivals::may_use;
 use crate::snapshot::{PodInfo, View};
 use crate::waiting::{LONG_WAIT, new_until};
+
+/// Whether a new volume needs the room of a hold.
+enum NewVolume {
+    /// The member has no new volume on the held node, or its time there is over.
+    Absent,
+    /// The volume is ordered for the held node. That has no limit: filling a volume can take hours.
+    Ordered,
+    /// The volume exists, its order has no answer, or its Node is deleted. The hold then lasts as
+    /// long as a member waits for a node.
+    AwaitsMember { until: Instant },
+}
 
 impl Scheduler {
     /// Holds the node of each new volume whose pod was tried and has no hold there. Anybody can
@@ -30,47 +41,115 @@ impl Scheduler {
         });
         for (member, (pod, node)) in missing.collect::<BTreeMap<_, _>>() {
             if self.holds.has_slot(&member.namespace) {
-                self.keep_room(HeldRoom::for_pending(&member, &node, Volume), &pod, now);
+                self.keep_room(HeldRoom::for_pending(&member, &node, Purpose::Volume), &pod, now);
             }
         }
     }
 
-    /// Until when a new volume needs the room of a hold. An order has no limit, because filling a
-    /// volume can take hours. After it, the hold lasts as long as a member waits for a node.
-    pub(super) fn follow_volume(&self, hold: &mut Hold, now: Instant) -> Option<Instant> {
-        let view = &self.cache.snapshot.view();
-        let HeldRoom { member, node, purpose, .. } = &hold.room;
-        let pod = hold.heir(&self.cache).filter(|pod| self.queue.get(&pod.uid).is_some())?;
-        let binding = self.binder.get(&pod.uid).filter(|binding| !binding.claims.is_empty());
-        let ordered_for = binding.map(|binding| &binding.node).or_else(|| selected_node(pod, view));
-        if ordered_for == Some(node) && view.snapshot().node(node).is_some() {
-            hold.ordered_until = Some(now);
-            return Some(now.plus(LIFETIME_MAX));
+    /// Records for each hold until when a new volume needs its room, and whether others have taken
+    /// that room.
+    pub(super) fn follow_volumes(&mut self, now: Instant) {
+        let volumes: Vec<NewVolume> =
+            self.holds.table.values().map(|hold| self.new_volume_of(hold, now)).collect();
+        for (hold, volume) in self.holds.table.values_mut().zip(volumes) {
+            match volume {
+                NewVolume::Absent => hold.volume_until = None,
+                NewVolume::Ordered => {
+                    hold.volume_ordered_at = Some(now);
+                    // Each check moves this end, so the hold does not reach it.
+                    hold.volume_until = Some(now.plus(LIFETIME_MAX));
+                }
+                NewVolume::AwaitsMember { until } => hold.volume_until = Some(until),
+            }
         }
 
-        let was_kept = hold.ordered_until.or(hold.volume_until).is_some() || *purpose == Volume;
-        let stated = new_until(pod, view).map(|time| self.instant_of(time));
-        // No claim names the node of a local volume, so only the hold knows a deleted one.
-        let is_deleted = view.snapshot().node(node).is_none() && stated > Some(now);
-        // A finished move has left its pod nominated at the volume, whose claim can look old.
-        let is_over = *purpose == Move && !self.is_place_of_move(member, node);
-        let was_kept = was_kept || (is_over && pod.nominated_node == *node);
-        let is_new = was_kept || is_deleted || node_of_new_volume(pod, view) == Some(node);
-        let may_get = || ordered_for == Some(node) || self.binder.may_have_ordered(pod, view);
-        let is_tied = is_new && (has_volume_on(pod, node, view) || may_get());
+        // This comes second, because a new volume changes which pods can take a member's room.
+        let crowded_out: Vec<bool> =
+            self.holds.table.values().map(|hold| self.is_crowded_out(hold)).collect();
+        for (hold, is_crowded_out) in self.holds.table.values_mut().zip(crowded_out) {
+            hold.is_crowded_out = is_crowded_out;
+        }
+    }
+
+    fn new_volume_of(&self, hold: &Hold, now: Instant) -> NewVolume {
+        let view = &self.cache.snapshot.view();
+        let node = &hold.room.node;
+        let Some(pod) = hold.heir(&self.cache) else { return NewVolume::Absent };
+        if self.queue.get(&pod.uid).is_none() {
+            return NewVolume::Absent;
+        }
+
+        // A binding knows its node before it has written that node into the claims.
+        let is_ordered_here = match self.binder.get(&pod.uid) {
+            Some(binding) if !binding.claims.is_empty() => binding.node == *node,
+            _ => selected_node(pod, view) == Some(node),
+        };
+        if is_ordered_here && view.snapshot().node(node).is_some() {
+            return NewVolume::Ordered;
+        }
+
+        let stated_end = new_until(pod, view).map(|time| self.instant_of(time));
+        if !self.counts_volume_as_new(hold, pod, stated_end, now) {
+            return NewVolume::Absent;
+        }
+        // Nothing ties the member to the node once the provisioner has handed its claim back.
+        let is_tied = is_ordered_here
+            || has_volume_on(pod, node, view)
+            || self.binder.may_have_ordered(pod, view);
+        if !is_tied {
+            return NewVolume::Absent;
+        }
+
         // The objects may state no time, or that of a volume which was filled under another claim.
-        let seen = hold.ordered_until.map(|time| time.plus(LONG_WAIT));
-        let end = seen.max(stated).unwrap_or(hold.since.plus(LONG_WAIT));
-        (is_tied && now < end).then_some(end)
+        // So the later of the two ends counts.
+        let observed_end = hold.volume_ordered_at.map(|time| time.plus(LONG_WAIT));
+        let until = observed_end.max(stated_end).unwrap_or(hold.since.plus(LONG_WAIT));
+        if now < until { NewVolume::AwaitsMember { until } } else { NewVolume::Absent }
+    }
+
+    /// Whether a volume that `pod` has on the held node is new, and not one with which the member
+    /// has run. By the times in the pod's claims and volumes, they are new until `stated_end`.
+    fn counts_volume_as_new(
+        &self,
+        hold: &Hold,
+        pod: &PodInfo,
+        stated_end: Option<Instant>,
+        now: Instant,
+    ) -> bool {
+        let view = &self.cache.snapshot.view();
+        let HeldRoom { member, node, purpose, .. } = &hold.room;
+        // The hold began for the volume, or an earlier check has seen the volume as new.
+        if *purpose == Purpose::Volume
+            || hold.volume_ordered_at.is_some()
+            || hold.volume_until.is_some()
+        {
+            return true;
+        }
+        // A finished move has left its pod nominated at the volume, whose claim can look old.
+        if *purpose == Purpose::Move
+            && pod.nominated_node == *node
+            && !self.is_place_of_move(member, node)
+        {
+            return true;
+        }
+        // The claim of a local volume names no node, and once the Node is deleted, no node reaches
+        // the volume. `node_of_new_volume` then finds nothing, and only the hold knows the place.
+        if view.snapshot().node(node).is_none() && stated_end.is_some_and(|end| now < end) {
+            return true;
+        }
+        node_of_new_volume(pod, view) == Some(node)
     }
 
     /// Whether a member has lost its room while its volume is created. Its binding notices that
-    /// only once the volume exists. Before the order, the binding checks the room itself.
-    pub(super) fn is_crowded_out(&self, hold: &Hold) -> bool {
-        let waits = |uid: &str| self.binder.has(uid) && self.binder.securing(uid).is_none();
-        hold.volume_until.is_some()
-            && hold.heir(&self.cache).is_some_and(|pod| waits(&pod.uid))
-            && !hold.fits_beside(&[], &self.cache)
+    /// only once the volume exists.
+    fn is_crowded_out(&self, hold: &Hold) -> bool {
+        if hold.volume_until.is_none() {
+            return false;
+        }
+        let Some(pod) = hold.heir(&self.cache) else { return false };
+        // While the room is being secured, nothing is ordered, and the binding checks the room.
+        let has_begun = self.binder.has(&pod.uid) && self.binder.securing(&pod.uid).is_none();
+        has_begun && !hold.fits_beside(&[], &self.cache)
     }
 }
 
