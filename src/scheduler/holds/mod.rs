@@ -220,28 +220,21 @@ impl Scheduler {
         if !self.synced {
             return;
         }
+        // A standby tracks restarts too: as the next leader, it could not see the old pod any more.
         self.hold_for_restarts(now);
         let may_write = self.binder.calls.may_write(now);
         if may_write {
             self.holds.adopt(&mut self.keeper, &self.cache, now);
-            if self.holds.next_search <= now {
-                self.hold_for_volumes(now);
-                let pause = pause_for(self.pending.records.len(), CROWD_FROM, PAUSE_IN_CROWD);
-                self.holds.next_search = now.plus(pause);
-            }
+            self.search_for_new_volumes(now);
         }
 
+        // The order matters. `follow` finds each member's pod, and that pod's claims show the new
+        // volumes. These decide which holds are counted, and the end of a hold depends on both.
         hold::follow(self.holds.table.values_mut(), &self.cache, &self.holds.readiness, now);
         self.follow_volumes(now);
         self.follow_next_schedulers();
         self.count_holds();
-        let ends = self.holds.table.iter().map(|(key, hold)| (self.end_of(hold), key));
-        let (kept, ended): (Vec<_>, Vec<_>) = ends.partition(|(end, _)| *end > Some(now));
-        self.holds.next_end = kept.into_iter().filter_map(|(end, _)| end).min();
-        let ended: Vec<HoldKey> = ended.into_iter().map(|(_, key)| key.clone()).collect();
-        self.holds.served = ended.iter().filter_map(|key| self.end_hold(key, now)).collect();
-        self.holds.served.retain(|hold| hold.has_served(&self.cache));
-        self.holds.last_served = self.holds.served.first().map(|_| now).or(self.holds.last_served);
+        self.end_needless_holds(now);
         self.holds.next_check = now.plus(self.holds.pause());
 
         self.call_members_of_open_nodes();
@@ -249,11 +242,7 @@ impl Scheduler {
             self.hold_for_moves(now);
         }
         self.order_holds(now);
-        for hold in self.holds.table.values() {
-            if matches!(hold.state, HoldState::Set { .. }) {
-                self.waste.resume(&hold.model).iter().for_each(|uid| self.queue.retry(uid));
-            }
-        }
+        self.resume_preemptions();
     }
 
     /// Updates the room that holds reserve in the snapshot. Call when a pod gets or loses a node.
@@ -270,6 +259,52 @@ impl Scheduler {
         let framework = self.frameworks.values().next()?;
         let due = self.holds.order_pods(&mut self.keeper, &self.cache, framework, now);
         due.into_iter().chain(self.holds.next_end).min()
+    }
+
+    /// Begins the missing holds at new volumes. That reads all pending pods, so the more there are,
+    /// the longer is the pause until the next search.
+    fn search_for_new_volumes(&mut self, now: Instant) {
+        if now < self.holds.next_search {
+            return;
+        }
+        self.hold_for_volumes(now);
+        let pause = pause_for(self.pending.records.len(), CROWD_FROM, PAUSE_IN_CROWD);
+        self.holds.next_search = now.plus(pause);
+    }
+
+    /// Ends the holds that are no longer needed or whose time is over, and notes the next end.
+    fn end_needless_holds(&mut self, now: Instant) {
+        // Judge all holds before any ends, because the end of one can depend on the others.
+        let mut needless = Vec::new();
+        let mut later_ends = Vec::new();
+        for (key, hold) in &self.holds.table {
+            match self.end_of(hold) {
+                Some(end) if now < end => later_ends.push(end),
+                _ => needless.push(key.clone()),
+            }
+        }
+        self.holds.next_end = later_ends.into_iter().min();
+
+        self.holds.served.clear();
+        for key in &needless {
+            if let Some(hold) = self.end_hold(key, now)
+                && hold.has_served(&self.cache)
+            {
+                self.holds.served.push(hold);
+                self.holds.last_served = Some(now);
+            }
+        }
+    }
+
+    /// Retries the pods whose preemption has stopped for lack of holds, once a hold is set again.
+    fn resume_preemptions(&mut self) {
+        for hold in self.holds.table.values() {
+            if matches!(hold.state, HoldState::Set { .. }) {
+                for uid in self.waste.resume(&hold.model) {
+                    self.queue.retry(&uid);
+                }
+            }
+        }
     }
 
     /// Ends the purpose of a hold. If a new volume needs the room, the hold stays for that.
