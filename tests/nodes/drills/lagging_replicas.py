@@ -1,4 +1,4 @@
-"""A replica waits for its drained host and falls behind. Then the pod of its primary is deleted."""
+"""A replica waits for its drained host and falls behind. Then its primary restarts."""
 
 import time
 from collections.abc import Sequence
@@ -52,6 +52,38 @@ def primary_returns_first() -> None:
 
 
 @drill
+def replica_host_returns_first() -> None:
+    """Patroni loses no write if its hosts are shut down in turn, and a replica's returns first."""
+    # Quorate gets a host that stays on, and that takes no member.
+    nodes.start("a4")
+    quorate.install(quorate.PAUSE_IMAGE)
+    kube.kubectl("taint", "node", "a4", "node-role.kubernetes.io/control-plane:NoSchedule")
+    nodes.start(PRIMARIES)
+    # The order in which the pods are tried is a matter of chance, so Quorate gets two databases.
+    schedulers = {"first": "quorate", "second": "quorate", "twin": "default-scheduler"}
+    databases = [patroni(name, scheduler, {}) for name, scheduler in schedulers.items()]
+    spread(databases, REPLICAS, "a3")
+    *ours, twin = clients = [Client(database) for database in databases]
+
+    for host in (REPLICAS, "a3"):
+        shut_down(host)
+        twin.database.wait()
+    for client in ours:
+        await_lag(client)
+    shut_down(PRIMARIES)
+
+    switch_on(REPLICAS)
+    back = time.monotonic()
+    wait_until("writes go on", lambda: all(each.has_written_since(back) for each in clients), 240)
+    switch_on(PRIMARIES, "a3")
+    twin.finish()
+    lost = [client.finish()[1] for client in ours]
+    expect(not any(lost), "Quorate's databases have lost no write")
+    for client in ours:
+        client.database.wait()
+
+
+@drill
 def cloudnative_pg_lagging_replica() -> None:
     """Writes go on without the drained host. Synchronous commits or no patience keep them all."""
     start_cluster()
@@ -89,23 +121,39 @@ def patroni(name: str, scheduler: str, pod_spec: Json) -> Patroni:
     return Patroni(name, scheduler=scheduler, pod_spec=pod_spec | {"affinity": affinity})
 
 
-def drain_replicas(databases: Sequence[Database]) -> dict[str, Client]:
-    """Gives each database a primary on one host and a replica on the other, which is drained."""
+def spread(databases: Sequence[Database], *hosts: str) -> None:
+    """Gives each database a primary on one host. Then these hosts start, for a replica each."""
     for database in databases:
         database.size = 1
         database.create()
     wait_until("the primaries have a node", lambda: all(each.zones() for each in databases), 240)
-    nodes.start(REPLICAS)
+    nodes.start(*hosts)
     for database in databases:
-        database.size = 2
+        database.size = 1 + len(hosts)
         database.create()
     for database in databases:
-        hosts = [pod.node for pod in database.wait().members()]
-        expect(hosts == [PRIMARIES, REPLICAS], f"{database.name} is on both hosts")
+        first, *others = [pod.node for pod in database.wait().members()]
+        is_spread = first == PRIMARIES and sorted(others) == sorted(hosts)
+        expect(is_spread, f"{database.name} is on all hosts")
 
+
+def drain_replicas(databases: Sequence[Database]) -> dict[str, Client]:
+    """Gives each database a primary on one host and a replica on the other, which is drained."""
+    spread(databases, REPLICAS)
     clients = {database.name: Client(database) for database in databases}
     kube.kubectl("drain", REPLICAS, "--delete-emptydir-data", "--timeout=3m")
     return clients
+
+
+def shut_down(host: str) -> None:
+    kube.kubectl("drain", host, "--delete-emptydir-data", "--timeout=3m")
+    nodes.off(host)
+    wait_until(f"{host} is not ready", lambda: not nodes.looks_ready(host))
+
+
+def switch_on(*hosts: str) -> None:
+    nodes.on(*hosts)
+    kube.kubectl("uncordon", *hosts)
 
 
 def await_lag(client: Client) -> None:
