@@ -109,8 +109,8 @@ impl Scheduler {
         }
     }
 
-    /// Retries the members that let `pod` go first, when it is ready or has found no node. No filter
-    /// would retry them for that.
+    /// Retries the members that let `pod` go first, when it is ready or has found no node. No
+    /// filter would retry them for that.
     pub(super) fn review_waits_behind(&mut self, pod: &PodInfo) {
         let groups = self.cache.snapshot.groups();
         let own = groups.of_known(&pod.uid).iter().filter_map(|member| groups.get(&member.key));

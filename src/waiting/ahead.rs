@@ -12,21 +12,23 @@ use super::need::{database_has_data, end_of_startup, groups_of, is_placed};
 use super::{Question, closed_nodes};
 use crate::framework::{BetterNodes, SaferPlaces};
 use crate::groups::{Definition, Primary, Restart};
-use crate::model::Str;
+use crate::model::{Str, later};
 use crate::placement::{DownReason, FailureDomains, GroupStanding, Health};
 #[cfg(test)]
 use crate::planted::{Bug, planted};
 use crate::plugins::SPREADING;
 use crate::plugins::new_members::may_have_run;
 use crate::safety::restart_of;
-use crate::snapshot::{Member, NodeIndex, NodeSet, Outlook, Overlay, PodInfo, Returning, View};
+use crate::snapshot::{
+    CREATED_TOGETHER, Member, NodeIndex, NodeSet, Outlook, Overlay, PodInfo, Returning, View,
+};
 
 /// The siblings that a member which has waited lets become ready first.
 pub(super) struct Ahead {
     /// The names of their pods. There is at least one.
     pub names: BTreeSet<Str>,
     /// Puts each that has no node where it will be: on the open node that is held for it, or else
-    /// on the node that the member would take. Between two pods, the primary's host would look free.
+    /// on the node that the member would take. Otherwise, the primary's host would look free.
     pub overlay: Overlay,
     /// Whether one of them has no such hold, and may need the room that the member would take.
     pub needs_room: bool,
@@ -155,12 +157,13 @@ pub(super) fn restarting_primary(
     primaries.any(|primary| returning.names.contains(&primary.pod.key.name)).then_some(returning)
 }
 
-/// Whether a sibling is not ready, and got its present pod before the pending member did. It has
-/// then been away for longer. If the member waited, that sibling would take over without its writes.
+/// Whether a sibling is not ready, and got its present pod clearly before the pending member did.
+/// It has then been away for longer, and would take over without the member's writes.
 pub(super) fn starts_behind(sibling: &Member, pod: &PodInfo, view: &View<'_>) -> bool {
-    Health::of(view, &sibling.pod, sibling.node) == Health::Down(DownReason::NotReady)
+    let times = sibling.pod.creation_time().zip(pod.creation_time());
+    times.is_some_and(|(theirs, own)| later(theirs, CREATED_TOGETHER) < own)
+        && Health::of(view, &sibling.pod, sibling.node) == Health::Down(DownReason::NotReady)
         && sibling.membership.primary != Primary::Live
-        && sibling.pod.created < pod.created
 }
 
 /// Whether a failover can lose writes. With a quorum that keeps all of them, it cannot.

@@ -80,7 +80,7 @@ pub(crate) struct Wait {
     pub instead: NodeIndex,
     /// No sibling that is up to date works, so writes would be lost if the member took over.
     pub is_behind: bool,
-    /// The pods of the siblings that it lets become ready first, because they may have newer writes.
+    /// The pods of the siblings that it lets become ready first, as they may have newer writes.
     pub ahead: BTreeSet<Str>,
     /// Such a sibling may need the room on `instead`, so the member must not begin to hold it.
     pub yields_room: bool,

@@ -456,3 +456,15 @@ fn the_refusal_of_an_autoscaler_alone_is_no_wait() {
     site.pass(MINUTE);
     assert_eq!(placed(&site), [0]);
 }
+
+#[test]
+fn a_member_still_waits_beside_a_starting_sibling_that_was_created_with_it() {
+    let mut site = Site::with_hosts(2, 2, patroni(0, ""), "Parallel");
+    site.close("a2", CORDONED, 0);
+    for ordinal in 0..2 {
+        site.add_volume(ordinal, &[]);
+        site.recreate(patroni(ordinal, "").phase("Pending"));
+    }
+    site.pass(MINUTE);
+    assert_eq!(placed(&site), [0]);
+}
