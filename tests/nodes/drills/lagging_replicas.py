@@ -25,6 +25,12 @@ SLOW_SIDECAR = {
     "command": ["sleep", "infinity"],
     "restartPolicy": "Always",
 }
+# Which pod is tried first is a race. With this, it is not enough that the primary is bound first.
+SLOW_FIRST_MEMBER = {
+    "name": "slow",
+    "image": "test.invalid/application:1",
+    "command": ["sh", "-c", "case $HOSTNAME in *-0) sleep 30 ;; esac"],
+}
 
 
 @drill
@@ -59,9 +65,11 @@ def replica_host_returns_first() -> None:
     quorate.install(quorate.PAUSE_IMAGE)
     kube.kubectl("taint", "node", "a4", "node-role.kubernetes.io/control-plane:NoSchedule")
     nodes.start(PRIMARIES)
-    # The order in which the pods are tried is a matter of chance, so Quorate gets two databases.
-    schedulers = {"first": "quorate", "second": "quorate", "twin": "default-scheduler"}
-    databases = [patroni(name, scheduler, {}) for name, scheduler in schedulers.items()]
+    databases = [
+        patroni("plain", "quorate", {}),
+        patroni("slow", "quorate", {"initContainers": [SLOW_FIRST_MEMBER]}),
+        patroni("twin", "default-scheduler", {}),
+    ]
     spread(databases, REPLICAS, "a3")
     *ours, twin = clients = [Client(database) for database in databases]
 
@@ -152,8 +160,8 @@ def shut_down(host: str) -> None:
 
 
 def switch_on(*hosts: str) -> None:
-    nodes.on(*hosts)
     kube.kubectl("uncordon", *hosts)
+    nodes.on(*hosts)
 
 
 def await_lag(client: Client) -> None:
