@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::api;
-use crate::model::{CORDONED, Labels, PODS, Resources, Str, Taint};
+use crate::model::{CORDONED, Labels, NO_EXECUTE, PODS, Resources, Str, Taint};
 
 /// The taints of a node whose kubelet does not report that it is ready.
 const NOT_READY: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
@@ -49,6 +49,13 @@ impl NodeInfo {
     /// Whether the node is not ready or unreachable, by its Ready condition or by its taints.
     pub fn is_not_ready(&self) -> bool {
         self.unready || self.taints.iter().any(|taint| NOT_READY.contains(&&*taint.key))
+    }
+
+    /// Whether the node is ready and may take pods again. After a reboot, that is so some seconds
+    /// before [`Self::is_not_ready`] ends, because the taint that evicts pods is removed last.
+    pub(crate) fn is_up(&self) -> bool {
+        let closes = |taint: &Taint| taint.effect != NO_EXECUTE && NOT_READY.contains(&&*taint.key);
+        !self.unready && !self.taints.iter().any(closes)
     }
 
     /// Whether Karpenter has created the node, which suggests that Karpenter can add similar nodes.

@@ -117,7 +117,7 @@ impl View<'_> {
         }
         let is_up = |node: &NodeIndex| {
             let info = self.nodes().info(*node);
-            !info.is_not_ready() || snapshot.is_booting(info)
+            info.is_up() || snapshot.is_booting(info)
         };
         let is_recent = |node: NodeIndex| {
             let since = snapshot.times_of(self.nodes().name(node)).unready;

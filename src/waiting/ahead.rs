@@ -120,9 +120,13 @@ impl<'a> Siblings<'a> {
                 pending.push(other.clone());
             }
         }
-        let starting = group.pods.voters().filter(|member| is_starting(member, expected));
-        let starting = starting.filter(|member| may_be_current(&member.pod, view));
-        returning.names.extend(starting.map(|member| member.pod.key.name.clone()));
+        for member in group.pods.voters().filter(|it| is_placed(it, view) && !it.pod.terminating) {
+            // The hold on its old node ends only with the next check, and must not count.
+            returning.remove(&member.pod.key.name);
+            if is_starting(member, view) && may_be_current(&member.pod, view) {
+                returning.names.insert(member.pod.key.name.clone());
+            }
+        }
         Some(Self { group, returning, pending })
     }
 }
@@ -190,13 +194,16 @@ fn may_be_current(pod: &PodInfo, view: &View<'_>) -> bool {
     pod.has_claims() && may_have_run(pod, view) && !pod.has_waited()
 }
 
-/// Whether a member has had a working node for less than the short wait, and does not crash.
+/// Whether a member is not ready yet, has had a working node for less than the short wait, and does
+/// not crash.
 fn is_starting(member: &Member, view: &View<'_>) -> bool {
     let pod = &member.pod;
-    // The age of the pod says nothing here: it may have been pending for long.
-    let is_unreported = pod.start_time().is_none() && !pod.unready;
-    is_placed(member, view)
-        && Health::of(view, pod, member.node) == Health::Down(DownReason::NotReady)
-        && pod.start_failure.is_none()
-        && (is_unreported || end_of_startup(pod).is_some_and(|end| view.snapshot().time < end))
+    if pod.ready || pod.start_failure.is_some() || !view.nodes().info(member.node).is_up() {
+        return false;
+    }
+    // Before the kubelet's first report, the pod's age says nothing: it may have been pending.
+    if pod.start_time().is_none() && !pod.unready {
+        return true;
+    }
+    end_of_startup(pod).is_some_and(|end| view.snapshot().time < end)
 }

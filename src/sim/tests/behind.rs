@@ -468,3 +468,22 @@ fn a_member_still_waits_beside_a_starting_sibling_that_was_created_with_it() {
     site.pass(MINUTE);
     assert_eq!(placed(&site), [0]);
 }
+
+#[test]
+fn a_host_that_is_back_counts_as_working_before_its_last_taint_is_gone() {
+    for has_new_leader in [false, true] {
+        let mut site = shut_down(3);
+        let tolerate = |pod: &mut Pod| {
+            let tolerant = patroni(0, "").toleration(UNREACHABLE, "Exists", "", "NoExecute");
+            pod.spec.tolerations = tolerant.build().spec.tolerations;
+        };
+        ["db-1", "db-2", "db-0"].into_iter().for_each(|name| site.change(name, tolerate));
+        site.pass(MINUTE / 2);
+        if has_new_leader {
+            site.change_leader();
+        }
+        site.add_node(host("a2", "8").taint(UNREACHABLE, "", "NoExecute"));
+        site.pass(MINUTE / 2);
+        assert_eq!(placed(&site), [0], "{has_new_leader}");
+    }
+}

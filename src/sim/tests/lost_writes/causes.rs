@@ -15,7 +15,7 @@ const START_MAX: Duration = Duration::from_secs(3 * 60);
 /// one that takes over without them. If several apply, the last one counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Cause {
-    /// The primary still worked when the replica got its node, and stopped before it caught up.
+    /// A sibling was ready when the replica got its node, and stopped before the replica caught up.
     StoppedDuringStart,
     /// The primary's pod is on a host that is off.
     HostLost,
@@ -41,7 +41,7 @@ impl World<'_> {
     pub(super) fn cause_of_loss(&self, member: usize) -> Cause {
         let others = (0..self.members.len()).filter(|other| *other != member);
         let current: Vec<usize> = others.filter(|other| self.database.is_current(*other)).collect();
-        if self.database.is_current(member) || current.iter().any(|other| self.runs(*other)) {
+        if self.database.is_current(member) || (0..self.members.len()).any(|it| self.runs(it)) {
             return Cause::StoppedDuringStart;
         }
         let obstacles = current.iter().map(|primary| self.obstacle_of(*primary, member));

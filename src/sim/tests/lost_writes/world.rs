@@ -12,7 +12,7 @@ use crate::api::{self, Kind};
 use crate::model::{CORDONED, Instant, PodKey};
 use crate::placement::{HOST, ZONE};
 use crate::plugins::registry;
-use crate::scheduler::{Event, Scheduler};
+use crate::scheduler::{Event, Op, Scheduler};
 use crate::sim::agenda::Agenda;
 use crate::sim::controllers::{is_healthy, set_ready};
 use crate::sim::placer::PlacerSettings;
@@ -26,6 +26,8 @@ use crate::testing::storage::{claim, class, volume};
 const NOTICED_AFTER: Duration = Duration::from_secs(50);
 const TOLERATED_FOR: Duration = Duration::from_secs(300);
 const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
+/// A node that is back takes pods at once, but keeps its taint `NoExecute` for up to this long.
+const LAST_TAINT_STAYS: Duration = Duration::from_secs(5);
 /// The world looks each second for this long after a change, and then only this often.
 const CALM_AFTER: Duration = Duration::from_secs(15);
 /// After the last event, this covers a wait and the start of all members in turn.
@@ -68,6 +70,7 @@ pub struct Host {
     cordoned: Option<Timestamp>,
     has_budget: bool,
     unreachable: Option<Timestamp>,
+    evicts_pods: bool,
 }
 
 /// What has happened to the present pod of a member.
@@ -236,20 +239,27 @@ impl<'a> World<'a> {
 
     /// Plays the node controller and `kubectl drain`.
     fn watch_host(&mut self, host: usize) {
-        let silent = self.site.now.since(self.hosts[host].switched);
-        let is_missed = !self.hosts[host].is_on && silent >= NOTICED_AFTER;
+        let unchanged = self.site.now.since(self.hosts[host].switched);
+        let is_missed = !self.hosts[host].is_on && unchanged >= NOTICED_AFTER;
         if is_missed && self.hosts[host].unreachable.is_none() {
             self.note(format!("host {host} is unreachable"));
             self.hosts[host].unreachable = self.site.ago(0);
+            self.hosts[host].evicts_pods = true;
             self.publish(host);
             for member in self.members_on(host) {
                 self.change(member, |pod| set_ready(pod, false));
             }
         }
 
+        let Host { is_on, evicts_pods, .. } = self.hosts[host];
+        if is_on && evicts_pods && unchanged >= LAST_TAINT_STAYS {
+            self.hosts[host].evicts_pods = false;
+            self.publish(host);
+        }
+
         // Kubernetes deletes no pod while all nodes are down.
         let is_given_up = is_missed
-            && silent >= NOTICED_AFTER + TOLERATED_FOR
+            && unchanged >= NOTICED_AFTER + TOLERATED_FOR
             && self.hosts.iter().any(|other| other.unreachable.is_none());
         for member in self.members_on(host) {
             let mut others = (0..self.members.len()).filter(|other| *other != member);
@@ -318,6 +328,11 @@ impl<'a> World<'a> {
         match self.is_scheduler_down {
             true => self.site.now = now.plus(step),
             false => self.site.pass(step),
+        }
+        for call in std::mem::take(&mut self.site.calls) {
+            if let Op::PatchCondition { pod, condition, .. } = call {
+                self.played.log.push(format!("         {}: {}", pod.name, condition.message));
+            }
         }
 
         let is_pending = |it: &usize| self.pod(*it).is_some() && self.members[*it].host.is_none();
@@ -388,13 +403,16 @@ impl<'a> World<'a> {
 
     fn publish(&mut self, number: usize) {
         let (name, cpus) = &self.day.hosts[number];
-        let Host { cordoned, unreachable, .. } = self.hosts[number];
+        let Host { cordoned, unreachable, evicts_pods, .. } = self.hosts[number];
         let mut node = host(name, &cpus.to_string());
         for (key, time) in [(CORDONED, cordoned), (UNREACHABLE, unreachable)] {
             if let Some(time) = time {
                 node = node.taint(key, "", "NoSchedule");
                 node = node.with(|node| _ = node.spec.taint_times.insert(key.into(), time));
             }
+        }
+        if evicts_pods {
+            node = node.taint(UNREACHABLE, "", "NoExecute");
         }
         let mut node = node.build();
         node.spec.unschedulable = cordoned.is_some();
@@ -406,7 +424,7 @@ impl<'a> World<'a> {
 
     fn template(&self, member: usize) -> PodBuilder {
         let pod = patroni(member as u32, "").with(|pod| pod.spec.volumes.clear());
-        let pod = pod.claim(&claim_of(member));
+        let pod = pod.claim(&claim_of(member)).toleration(UNREACHABLE, "Exists", "", "NoExecute");
         let siblings = [("cluster-name", "db")];
         match self.strategy {
             Strategy::Required => pod.anti_affinity(HOST, &siblings),
