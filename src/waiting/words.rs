@@ -2,9 +2,9 @@
 
 use std::slice::from_ref;
 
-use super::{Obstacle, Room, Wait};
+use super::{Obstacle, Room, SHORT_WAIT, Wait};
 use crate::groups::Source;
-use crate::model::{Str, Taint, all_of, any_of, counted};
+use crate::model::{Str, Taint, any_of, counted};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::snapshot::{PodInfo, View};
 
@@ -46,14 +46,14 @@ impl Room {
 impl Wait {
     /// Completes "the pod waits for". None if the member lets no sibling go first.
     pub(crate) fn describe_siblings(&self) -> Option<String> {
-        let names = all_of(&self.ahead, NAMED_MAX);
-        match self.ahead.len() {
-            0 => None,
-            1 => Some(format!("pod {names} to be ready, because that pod may have newer writes")),
-            _ => Some(format!(
-                "one of the pods {names} to be ready, because they may have newer writes"
-            )),
-        }
+        let names = any_of(&self.ahead, NAMED_MAX);
+        let minutes = in_words(SHORT_WAIT.as_secs());
+        (!self.ahead.is_empty()).then(|| {
+            format!(
+                "pod {names} to be ready, because that pod may have newer writes. The wait ends \
+                 sooner if that pod crashes, or is not ready {minutes} after it got its node"
+            )
+        })
     }
 
     /// What a user does to end the wait at once.

@@ -10,7 +10,7 @@ use crate::model::all_of;
 use crate::placement::{FailureDomains, Topology};
 use crate::plugins::node_needs::that_has;
 use crate::snapshot::{NodeIndex, PodInfo, View};
-use crate::steps::Step;
+use crate::steps::{Command, Step};
 use crate::waiting::{Landing, Obstacle, Question, in_words};
 
 /// The most pods that a message names.
@@ -35,8 +35,12 @@ pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sugg
         let cause = format!(
             "Quorate is holding the pod for up to {left}, until {until}. It waits for {siblings}"
         );
-        let text = format!("wait. To end the wait now, {}", wait.how_to_end(pod, view));
-        let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
+        let text = format!(
+            "wait, or find out why that pod does not start. To end the wait now, {}",
+            wait.how_to_end(pod, view),
+        );
+        let why = |name| Command::quorate("why").namespace(&pod.key.namespace).operand(name);
+        let steps = vec![Step::wait(text).with(wait.ahead.first().map(why))];
         return Some(SuggestedChange::new(&plugin, cause, steps, 1));
     }
 

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::holds::{SECOND, events};
+use super::one_answer::advice_for_third;
 use super::site::{MINUTE, Site, host, member, ready};
 use crate::api::wait::WAIT;
 use crate::api::{DEFAULT_SCHEDULER, Kind, ObjectChange, Pod};
@@ -486,4 +487,15 @@ fn a_host_that_is_back_counts_as_working_before_its_last_taint_is_gone() {
         site.pass(MINUTE / 2);
         assert_eq!(placed(&site), [0], "{has_new_leader}");
     }
+}
+
+#[test]
+fn why_names_the_awaited_sibling_and_what_ends_the_wait_sooner() {
+    let mut site = shut_down(3);
+    site.add_node(host("a2", "8"));
+    site.pass(MINUTE);
+    let advice = advice_for_third(&site.dump());
+    let cause = "It waits for pod db-0 to be ready, because that pod may have newer writes. The \
+        wait ends sooner if that pod crashes, or is not ready 3 minutes after it got its node";
+    assert!(advice.contains(cause), "{advice}");
 }

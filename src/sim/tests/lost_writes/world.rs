@@ -18,7 +18,7 @@ use crate::sim::controllers::{is_healthy, set_ready};
 use crate::sim::placer::PlacerSettings;
 use crate::sim::tests::behind::patroni;
 use crate::sim::tests::holds::SECOND;
-use crate::sim::tests::site::{MINUTE, Site, host, ready};
+use crate::sim::tests::site::{HOLDS, MINUTE, Site, host, ready};
 use crate::testing::PodBuilder;
 use crate::testing::storage::{claim, class, volume};
 
@@ -154,8 +154,9 @@ impl<'a> World<'a> {
     fn begin(&mut self) {
         let day = self.day;
         (0..self.hosts.len()).for_each(|host| self.publish(host));
+        let template = self.template(0).with(|pod| pod.spec.volumes.clear()).build();
         let spec = json!({
-            "replicas": self.members.len(), "template": self.template(0).build(),
+            "replicas": self.members.len(), "template": template,
             "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
             "podManagementPolicy": if day.starts_in_order { "OrderedReady" } else { "Parallel" },
         });
@@ -330,7 +331,9 @@ impl<'a> World<'a> {
             false => self.site.pass(step),
         }
         for call in std::mem::take(&mut self.site.calls) {
-            if let Op::PatchCondition { pod, condition, .. } = call {
+            if let Op::PatchCondition { pod, condition, .. } = call
+                && pod.namespace != HOLDS
+            {
                 self.played.log.push(format!("         {}: {}", pod.name, condition.message));
             }
         }
