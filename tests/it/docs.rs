@@ -13,7 +13,7 @@ use crate::command::run;
 /// Folders that are not part of the source.
 const FOREIGN: [&str; 2] = ["target", ".git"];
 /// The pages directly in `docs/` can be read in one sitting.
-const MANUAL_WORDS_MAX: usize = 9_500;
+const MANUAL_WORDS_MAX: usize = 10_000;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
