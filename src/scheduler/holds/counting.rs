@@ -40,10 +40,10 @@ enum Reason {
 /// one without. A member that has lost its room goes last, or it would take the room of another.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum MemberState {
-    WithPod,
-    WithoutPod,
-    DisplacedWithPod,
-    DisplacedWithoutPod,
+    Present,
+    Absent,
+    DisplacedAndPresent,
+    DisplacedAndAbsent,
 }
 
 /// Reserves each hold's room in the snapshot, unless a pod of its member already has that room, or
@@ -114,10 +114,10 @@ impl Rank {
 impl MemberState {
     fn of(hold: &Hold, cache: &Cache) -> Self {
         match hold.heir(cache) {
-            Some(_) if hold.is_displaced => Self::DisplacedWithPod,
-            None if hold.is_displaced => Self::DisplacedWithoutPod,
-            Some(_) => Self::WithPod,
-            None => Self::WithoutPod,
+            Some(_) if hold.is_displaced => Self::DisplacedAndPresent,
+            None if hold.is_displaced => Self::DisplacedAndAbsent,
+            Some(_) => Self::Present,
+            None => Self::Absent,
         }
     }
 }
