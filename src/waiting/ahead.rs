@@ -8,20 +8,18 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::need::{database_has_data, end_of_startup, groups_of, is_placed};
+use super::need::{
+    database_has_data, end_of_startup, group_to_take_over, is_placed, may_be_current,
+};
 use super::{Question, closed_nodes};
 use crate::framework::{BetterNodes, SaferPlaces};
-use crate::groups::{Definition, Primary, Restart};
-use crate::model::{Str, later};
-use crate::placement::{DownReason, FailureDomains, GroupStanding, Health};
+use crate::groups::Definition;
+use crate::model::Str;
+use crate::placement::{FailureDomains, GroupStanding};
 #[cfg(test)]
 use crate::planted::{Bug, planted};
 use crate::plugins::SPREADING;
-use crate::plugins::new_members::may_have_run;
-use crate::safety::restart_of;
-use crate::snapshot::{
-    CREATED_TOGETHER, Member, NodeIndex, NodeSet, Outlook, Overlay, PodInfo, Returning, View,
-};
+use crate::snapshot::{Member, NodeIndex, NodeSet, Outlook, Overlay, PodInfo, Returning, View};
 
 /// The siblings that a member which has waited lets become ready first.
 pub(super) struct Ahead {
@@ -142,56 +140,6 @@ pub(super) fn would_lose_writes(pod: &PodInfo, view: &View<'_>, domains: &Failur
     pod.has_waited()
         && database_has_data(pod, view)
         && group_to_take_over(pod, &view.with_nominated(pod), domains).is_some()
-}
-
-/// The siblings that restart, if one of them is labelled as the primary and no member works. Even a
-/// pod that has not waited is then behind. `view` must have the nominated pods.
-pub(super) fn restarting_primary(
-    pod: &PodInfo,
-    view: &View<'_>,
-    domains: &FailureDomains,
-) -> Option<Returning> {
-    let group = group_to_take_over(pod, view, domains)?;
-    let mut returning = view.returning_siblings(pod, Outlook::Wary);
-    for other in group.pods.waiting.values().filter(|other| !may_be_current(other, view)) {
-        returning.remove(&other.key.name);
-    }
-    // The label outlasts a crash of the primary or the loss of its host, but not its pod.
-    let mut primaries = group.pods.voters().filter(|it| it.membership.primary == Primary::Live);
-    primaries.any(|primary| returning.names.contains(&primary.pod.key.name)).then_some(returning)
-}
-
-/// Whether a sibling is not ready, and got its present pod clearly before the pending member did.
-/// It has then been away for longer, and would take over without the member's writes.
-pub(super) fn starts_behind(sibling: &Member, pod: &PodInfo, view: &View<'_>) -> bool {
-    let times = sibling.pod.creation_time().zip(pod.creation_time());
-    times.is_some_and(|(theirs, own)| later(theirs, CREATED_TOGETHER) < own)
-        && Health::of(view, &sibling.pod, sibling.node) == Health::Down(DownReason::NotReady)
-        && sibling.membership.primary != Primary::Live
-}
-
-/// Whether a failover can lose writes. With a quorum that keeps all of them, it cannot.
-pub(super) fn can_lose_writes(pod: &PodInfo, group: &GroupStanding<'_>) -> bool {
-    restart_of(pod, group) == Restart::Primary
-}
-
-/// The group in which a pending member would take over without the newest writes. None if a
-/// failover keeps all writes, or if a member that is up to date still works.
-fn group_to_take_over<'a>(
-    pod: &PodInfo,
-    view: &View<'a>,
-    domains: &FailureDomains,
-) -> Option<GroupStanding<'a>> {
-    let works = |it: &Member| is_placed(it, view) && !Health::of(view, &it.pod, it.node).is_down();
-    groups_of(pod, view, domains)
-        .into_iter()
-        .find(|group| can_lose_writes(pod, group) && !group.pods.voters().any(works))
-}
-
-/// Whether a pod that is not ready may have the newest writes. One that has waited is behind too,
-/// and two such pods would wait for each other.
-fn may_be_current(pod: &PodInfo, view: &View<'_>) -> bool {
-    pod.has_claims() && may_have_run(pod, view) && !pod.has_waited()
 }
 
 /// Whether a member is not ready yet, has had a working node for less than the short wait, and does

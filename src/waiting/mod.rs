@@ -117,7 +117,7 @@ impl<'a> Question<'a> {
         let now = view.snapshot().time;
         let from = self.left_node();
         let start = Start::of(self, from.is_some());
-        let room = Room::of(self, node, &safer, &start);
+        let room = Room::of(self, node, &safer, start.since, start.is_promised);
         let mut facts = Facts {
             created: start.created,
             since: start.since,

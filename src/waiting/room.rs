@@ -7,7 +7,6 @@ use jiff::Timestamp;
 
 use super::Question;
 use super::rule::{LONG_WAIT, SHORT_WAIT};
-use super::start::Start;
 use super::storage::{is_on_its_way, may_get_back};
 use crate::framework::SaferPlaces;
 use crate::model::{CORDONED, Str, Taint, later};
@@ -70,12 +69,13 @@ pub(crate) struct Room {
 }
 
 impl Room {
-    /// `model` is a node that takes the pod.
+    /// `model` is a node that takes the pod. `since` is when its wait began.
     pub(super) fn of(
         question: &Question<'_>,
         model: NodeIndex,
         safer: &SaferPlaces,
-        start: &Start,
+        since: Timestamp,
+        was_promised: bool,
     ) -> Self {
         let Question { pod, view, .. } = *question;
         let awaited = safer.worth_waiting_for();
@@ -96,7 +96,7 @@ impl Room {
         let is_in_vain = |node, (obstacle, time): (Obstacle, Option<Timestamp>)| {
             let is_drained = obstacle == Obstacle::Cordoned
                 || view.nodes().info(node).taints.iter().any(Taint::is_leaving);
-            time.is_some_and(|time| later(time, given_up_after) < start.since)
+            time.is_some_and(|time| later(time, given_up_after) < since)
                 || (is_drained && obstacle != Obstacle::Down && blocks_drain(pod, view, node))
         };
         let mut open = NodeSet::default();
@@ -110,7 +110,7 @@ impl Room {
                 // Neither later changes of the taints, such as a cordon, nor a late start of the
                 // long wait prolong this one.
                 (_, Some(time)) => {
-                    let end = later(time, SHORT_WAIT).min(later(start.since, longest));
+                    let end = later(time, SHORT_WAIT).min(later(since, longest));
                     let end = pod.template.wait.as_ref().map_or(end, |wait| end.min(wait.until));
                     room.add(Obstacle::UnknownTaint, node, Some(end));
                 }
@@ -128,7 +128,7 @@ impl Room {
         room.add_open_nodes(question, &open);
 
         if !room.is_empty() {
-            room.add_orders(question, model, &growth, start.is_promised);
+            room.add_orders(question, model, &growth, was_promised);
         }
 
         let mut recorded = pod.template.wait.iter().flat_map(|record| &record.zones);

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::HoldState;
 use super::overlap::{Barrier, Overlap};
+use super::properties::Properties;
 use super::raising::{RAISED_SUFFIX, Raise};
 use super::successors::Readiness;
 use crate::api::hold::HeldRoom;
@@ -273,6 +274,12 @@ impl Hold {
             snapshot.nominate(stand_in.clone(), &self.room.node);
             self.stand_in = Some(stand_in);
         }
+    }
+
+    /// How the hold behaves now.
+    pub(super) fn properties(&self) -> Properties {
+        let of_purpose = Properties::of(self.room.purpose);
+        if self.volume_until.is_some() { of_purpose.at_new_volume() } else { of_purpose }
     }
 
     /// Removes the pod that reserves the room in the snapshot.

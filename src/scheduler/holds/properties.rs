@@ -3,9 +3,8 @@
 //! A hold is *at a new volume* while its member has or is getting a volume on the held node, and
 //! has not run there yet. That can happen to a hold of any purpose. For example, a move gives its
 //! member a new claim, and the hold of the move then keeps the only place where the member can run.
-//! The purpose alone would let such a hold yield or end too early, so ask [`Hold::properties`].
+//! The purpose alone would let such a hold yield or end too early, so ask `Hold::properties`.
 
-use super::hold::Hold;
 use crate::api::hold::Purpose;
 
 /// How a hold behaves.
@@ -66,25 +65,6 @@ pub(super) enum Precedence {
     Fallback,
 }
 
-impl Hold {
-    /// How the hold behaves now.
-    pub(super) fn properties(&self) -> Properties {
-        let of_purpose = Properties::of(self.room.purpose);
-        if self.volume_until.is_none() {
-            return of_purpose;
-        }
-        Properties {
-            must_fit: true,
-            precedence: Precedence::NewVolume,
-            stays_during_binding: true,
-            outlasts_purpose: true,
-            secures_whole_node: true,
-            yields_only_to_staying_pods: true,
-            ..of_purpose
-        }
-    }
-}
-
 impl Properties {
     /// How a hold of this purpose behaves unless it is at a new volume. This is for code that has
     /// no `Hold`. A new purpose needs an arm here, and an end in `Scheduler::end_of`.
@@ -130,6 +110,19 @@ impl Properties {
             Purpose::Move => Self { is_essential: true, ..usual },
             // This is only the second pod of another hold, and a new leader adopts that hold.
             Purpose::Overlap => Self { is_for_pending: true, is_adopted: false, ..usual },
+        }
+    }
+
+    /// How the same hold behaves at a new volume.
+    pub(super) fn at_new_volume(self) -> Self {
+        Self {
+            must_fit: true,
+            precedence: Precedence::NewVolume,
+            stays_during_binding: true,
+            outlasts_purpose: true,
+            secures_whole_node: true,
+            yields_only_to_staying_pods: true,
+            ..self
         }
     }
 }

@@ -182,6 +182,21 @@ impl Scheduler {
         ends.into_iter().flatten().min()
     }
 
+    /// Records for each hold whether its member's next pod might use another scheduler.
+    pub(super) fn follow_next_schedulers(&mut self) {
+        let answers: Vec<bool> =
+            self.holds.table.values().map(|hold| self.may_lose_heir(hold)).collect();
+        for (hold, may_lose_heir) in self.holds.table.values_mut().zip(answers) {
+            hold.may_lose_heir = may_lose_heir;
+        }
+    }
+
+    fn may_lose_heir(&self, hold: &Hold) -> bool {
+        hold.properties().awaits_controller
+            && hold.heir(&self.cache).is_none()
+            && self.next_scheduler(&hold.model) != NextScheduler::Quorate
+    }
+
     /// Whether the pod's namespace is being deleted, or its replacement will use another scheduler.
     pub(in crate::scheduler) fn is_lost_to_quorate(&self, pod: &PodInfo) -> bool {
         self.cache.snapshot.is_terminating(&pod.key.namespace)

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use rustc_hash::FxHashMap;
 
-use super::hold::Hold;
 use crate::cache::{Cache, PodChange};
 use crate::groups::admission::NAMESPACE_LABEL;
 use crate::groups::predecessors;
@@ -38,21 +37,6 @@ impl Scheduler {
         if pod.ready && !min_ready(pod, &self.cache).is_zero() {
             self.holds.readiness.0.insert(pod.uid.clone(), now);
         }
-    }
-
-    /// Records for each hold whether its member's next pod might use another scheduler.
-    pub(super) fn follow_next_schedulers(&mut self) {
-        let answers: Vec<bool> =
-            self.holds.table.values().map(|hold| self.may_lose_heir(hold)).collect();
-        for (hold, may_lose_heir) in self.holds.table.values_mut().zip(answers) {
-            hold.may_lose_heir = may_lose_heir;
-        }
-    }
-
-    fn may_lose_heir(&self, hold: &Hold) -> bool {
-        hold.properties().awaits_controller
-            && hold.heir(&self.cache).is_none()
-            && self.next_scheduler(&hold.model) != NextScheduler::Quorate
     }
 
     /// Predicts the scheduler of a member's next pod from its StatefulSet's template, if any. If
