@@ -86,11 +86,11 @@ fn why_does_not_replace_the_pod_of_a_replica_that_would_then_overtake_its_primar
             dump.get("Pod", name)["spec"]["nodeSelector"] = selector.clone();
         }
         let replica = &mut dump.get("Pod", "keycloak-db-1")["metadata"];
-        let time = "2026-03-01T12:00:00Z";
-        let wait = json!({"uid": replica["uid"], "since": time, "until": time, "from": "w2"});
-        if has_waited {
-            replica["annotations"] = json!({"quorate.dev/wait": wait.to_string()});
-        }
+        let since = "2026-03-01T12:00:00Z";
+        // A record that only stores the refusal of an autoscaler ends when it begins.
+        let until = if has_waited { "2026-03-01T12:15:00Z" } else { since };
+        let wait = json!({"uid": replica["uid"], "since": since, "until": until, "from": "w2"});
+        replica["annotations"] = json!({"quorate.dev/wait": wait.to_string()});
         dump.ask("why ie-apps/keycloak-db-1")
             .says_if(has_waited, "keycloak-db-1 is behind its primary")
             .says_if(!has_waited, "kubectl patch");
