@@ -22,7 +22,7 @@ fn unpacked(release: &str, archive: &str, folder: &str) -> PathBuf {
 }
 
 /// All that `old` has is in `new`, with the same value.
-fn is_within(old: &Value, new: &Value) -> bool {
+pub fn is_within(old: &Value, new: &Value) -> bool {
     match (old, new) {
         (Value::Object(old), Value::Object(new)) => {
             old.iter().all(|(name, old)| new.get(name).is_some_and(|new| is_within(old, new)))
@@ -190,6 +190,14 @@ fn preset_files_are_read_and_find_their_databases() {
 }
 
 #[test]
+fn configurations_open() {
+    for release in releases("config.yaml") {
+        let config = json(&format!("check-config {} -o json", path(&release, "config.yaml")));
+        assert_eq!(config["profiles"][0]["schedulerName"], "quorate", "{release}");
+    }
+}
+
+#[test]
 fn the_oldest_timeline_plays() {
     play_timelines([OLDEST.to_owned()]);
 }
@@ -197,7 +205,7 @@ fn the_oldest_timeline_plays() {
 #[test]
 #[ignore = "needs an optimized build"]
 fn the_later_timelines_play() {
-    play_timelines(releases("timeline-fields.txt").filter(|release| release != OLDEST));
+    play_timelines(releases("inputs.tar.gz").filter(|release| release != OLDEST));
 }
 
 fn play_timelines(releases: impl IntoIterator<Item = String>) {
@@ -212,9 +220,11 @@ fn play_timelines(releases: impl IntoIterator<Item = String>) {
 
         let row = &report["compare"][0];
         assert!(report["days"] == 30 && row["exposedSeconds"].as_u64() > Some(0), "{report}");
-        let found = fields(&report, "");
-        let released = read(&release, "timeline-fields.txt");
-        assert_eq!(released.lines().find(|field| !found.contains(*field)), None);
+        if releases("timeline-fields.txt").any(|name| name == release) {
+            let found = fields(&report, "");
+            let released = read(&release, "timeline-fields.txt");
+            assert_eq!(released.lines().find(|field| !found.contains(*field)), None);
+        }
     }
 }
 
@@ -222,7 +232,7 @@ fn play_timelines(releases: impl IntoIterator<Item = String>) {
 fn all_chart_values_exist() {
     let names = |values: &str| fields(&serde_saphyr::from_str(values).unwrap(), "");
     let current = names(include_str!("../../deploy/chart/values.yaml"));
-    for release in releases("installation.tar.gz").filter(|release| release != "1a58461") {
+    for release in releases("installation.tar.gz") {
         let file =
             unpacked(&release, "installation.tar.gz", "chart").join("deploy/chart/values.yaml");
         let released = names(&fs::read_to_string(file).unwrap());

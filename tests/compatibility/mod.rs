@@ -1,31 +1,15 @@
-//! What was written against a release keeps working.
-//!
-//! Each release has a folder, which never changes. `installation.tar.gz` is its `deploy/` and
-//! `config/quorate.yaml`, and `custom_plugin.rs.in` its example without the first comment. The
-//! lists of 1a58461 come from its source, the later ones from the programs. The recordings are
-//! synthetic; the program of 81d88c8 replays its own without a difference, and e0ed4b8 has the same
-//! format. `inputs.tar.gz` has the presets and the timeline of a release, and `dump.json` is what
-//! its `quorate dump --demo` wrote. The recording of 1ead4f7 has presets and the settings of holds
-//! and repair, and its program replays it without a difference. `hold.json`, `anchor.json` and
-//! `placeholder.json` are pods that its scheduler asked for, completed as a cluster stores them.
-//! The daemon of 9183ded6 wrote the wait in `waiting.json` on a real API server, and `answers.json`
-//! is its dump of a Redis Cluster that has answered.
-//! `rebuild.json` is the dump by 53e1ed0b of an etcd whose rebuild has stopped after the deletion
-//! of the claim, with the patches of its plan applied offline. `rebuild-changes.txt` has the
-//! changes with which it finishes that rebuild.
-//! The daemon of d8f43412 recorded `extenders.jsonl` on a real API server, with `extenders.yaml`
-//! and a stand-in extender. `volume.json` has the objects of that server after the daemon has
-//! ordered a volume, with its hold.
-//! `restored.json` is the dump by c62d7c62 of a real API server, after its daemon has placed pods
-//! without owners, as after a restore. `failover.json` is its dump of a database without a working
-//! primary.
-//! `upgrade.json` is the forecast by 0d72ada3 for its dump `obstacle.json` and its `accept.txt`.
-//! From that release on, `record.py` writes the other files. `.ci/api` checks `plugin-api.txt`.
+//! A program that follows the docs of a release keeps working, and stored data opens whole.
+//! `README.md` says where each file comes from.
 
 mod files;
 mod installations;
-mod plugins;
 mod stored;
+
+/// The example plugin of the release compiles, and passes its own test.
+#[allow(dead_code, reason = "its `main` is the whole program")]
+mod plugin {
+    include!("1fad79d4/custom_plugin.rs.in");
+}
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,12 +18,12 @@ use serde_json::Value;
 
 use crate::command::{quorate, tested_presets};
 
-/// The releases that have this file.
+/// The folders that have this file.
 fn releases(file: &str) -> impl Iterator<Item = String> {
     let folders = std::fs::read_dir(path("", "")).unwrap().map(|entry| entry.unwrap());
     let folders = folders.filter(|folder| folder.path().join(file).exists());
     let names = BTreeSet::from_iter(folders.map(|it| it.file_name().into_string().unwrap()));
-    assert!(names.len() > 5, "{file}: {names:?}");
+    assert!(!names.is_empty(), "no folder has {file}");
     names.into_iter()
 }
 

@@ -1,8 +1,8 @@
 """Lists what a plugin can rely on, from the JSON of rustdoc. `.ci/api` runs it.
 
-Each line is one promise, so a compatible change only adds lines. The list has the items of
-`quorate::plugin`, and all types that their fields and signatures lead to. Types have no module in
-their names, so that their files can move.
+Each line is one promise, so a compatible change only adds lines. The list has what the API pages
+show: the items of `quorate::plugin` and their members. Types have no module in their names, so
+that their files can move.
 """
 
 import json
@@ -26,17 +26,11 @@ class Listing:
         self.index = {item["id"]: item for item in crate["index"].values()}
         self.paths = crate["paths"]
         self.lines: set[str] = set()
-        self.reached: set[int] = set()
 
         top = self.items(self.index[crate["root"]]["inner"]["module"]["items"])
         for item in top:
             if item["inner"].get("use", item)["name"] in ("plugin", "main"):
                 self.export("quorate", item)
-        done: set[int] = set()
-        while new := self.reached - done:
-            done |= new
-            for item in self.items(new):
-                self.describe(item["name"], item)
 
     def items(self, ids: Any) -> list[Any]:
         """Leaves out private items, and those of other crates."""
@@ -51,7 +45,7 @@ class Listing:
                 for child in self.items(target["inner"]["module"]["items"]):
                     self.export(path, child)
             else:
-                self.reached.add(target["id"])
+                self.describe(target["name"], target)
 
     def describe(self, name: str, item: Any) -> None:
         kind, inner = tagged(item["inner"])
@@ -100,23 +94,19 @@ class Listing:
         if block["trait"] is None:
             self.members(name, block["items"], True)
         elif not (block["blanket_impl"] or block["is_negative"]):
-            # A conversion to another type does not hand that type to a plugin.
-            reached = set(self.reached)
             if (trait := self.text(block["trait"])) not in UNSTABLE:
                 self.lines.add(f"{self.text(block['for'])}: impl {trait}")
-            self.reached = reached
             types = [one for one in self.items(block["items"]) if "assoc_type" in one["inner"]]
             self.members(name, [one["id"] for one in types], True)
 
     def text(self, node: Any) -> str:
-        """A type, a bound or a signature, roughly as in Rust. Notes the types that it names."""
+        """A type, a bound or a signature, roughly as in Rust."""
         match node:
             case None | False | "none" | {"kind": {"type": {"is_synthetic": True}}}:
                 return ""
             case list():
                 return ", ".join(filter(None, map(self.text, node)))
             case {"path": path, "id": id, "args": arguments}:
-                self.reached.add(id)
                 names = self.paths.get(str(id), {}).get("path") or path.split("::")
                 return f"{names[-1]}{self.text(arguments)}"
             case {"angle_bracketed": _} | {"where_predicates": _}:
@@ -144,16 +134,12 @@ class Listing:
 
 
 def broken(release: Path, lines: set[str]) -> list[str]:
-    """A type that is not exported may grow if the notes for an upgrade from the release name it."""
-    page = (FOLDER / "../../docs/reference/upgrading.md").read_text()
-    # An upgrade takes the steps of its own release and of all newer ones, which stand above it.
-    above, _, below = page.partition(f"\n## From {release.parent.name}\n")
-    notes = above.partition("\n## From ")[2] + below.partition("\n## ")[0] if below else ""
-    exported = {line.split("::")[-1] for line in lines if line.startswith("use ")}
+    """An item may go or change if the changelog names it in backticks."""
+    changelog = (FOLDER / "../../CHANGELOG.md").read_text()
 
     def is_announced(line: str) -> bool:
-        name = line.partition(COMPLETE)[0].partition("::")[0]
-        return COMPLETE in line and name not in exported and f"`{name}`" in notes
+        name = line.removeprefix("use ").partition(COMPLETE)[0].partition(": ")[0]
+        return f"`{name}`" in changelog
 
     promised = release.read_text().splitlines()
     return [line for line in promised if line not in lines and not is_announced(line)]

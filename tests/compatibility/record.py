@@ -17,7 +17,7 @@ FOLDER = Path(__file__).resolve().parent
 ROOT = FOLDER.parent.parent
 
 ARCHIVES = {
-    "installation.tar.gz": ["deploy", "config/quorate.yaml", ":!*.md"],
+    "installation.tar.gz": ["deploy", ":!*.md"],
     "inputs.tar.gz": ["config/presets", "simulations/service-catalog", ":!*.md"],
 }
 # The test of an upgrade needs these. A program cannot write them without a cluster.
@@ -98,8 +98,9 @@ def record(name: str, program: str) -> None:
         with tarfile.open(folder / file, "w:gz") as archive:
             for path in output("git", "ls-files", *paths).splitlines():
                 archive.add(path, filter=without_owner)
+    shutil.copy("config/quorate.yaml", folder / "config.yaml")
     for file in COPIED:
-        shutil.copy(FOLDER / "c62d7c62" / file, folder)
+        (folder / file).write_text((FOLDER / "1fad79d4" / file).read_text())
 
 
 if __name__ == "__main__":

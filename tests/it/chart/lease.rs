@@ -57,7 +57,7 @@ fn an_upgraded_replica_waits_for_the_old_leader() {
     let plane = ControlPlane::start(Options::default());
     let folder = plane.file("release");
     let folder = folder.display();
-    let archive = "tests/compatibility/9183ded6/installation.tar.gz";
+    let archive = "tests/compatibility/1fad79d4/installation.tar.gz";
     shell(&plane, &format!("mkdir '{folder}' && tar -xzf {archive} -C '{folder}'"));
     let release = format!("quorate --namespace {NAMESPACE} --create-namespace --set {IMAGE}");
     shell(&plane, &format!("helm install {release} '{folder}/deploy/chart'"));

@@ -12,7 +12,7 @@ from databases.etcd import Etcd
 from drills import drill
 from history import History
 
-OLD_RELEASE = "e0ed4b8"
+OLD_RELEASE = "1fad79d4"
 EXTENSIONS = f"{quorate.GUARD},webhook.enabled=true,apiService.enabled=true"
 
 
@@ -49,7 +49,7 @@ def install_and_uninstall() -> None:
 
 @drill
 def upgrade() -> None:
-    """The documented upgrade from the last release restarts no member, and turns on holds."""
+    """The documented upgrade from the last release restarts no member, and holds still work."""
     nodes.start("a1", "b1", "c1")
     archive = kube.STATE / "old.tar"
     kube.run("git", "-C", kube.REPOSITORY, "archive", f"--output={archive}", OLD_RELEASE, "deploy")
