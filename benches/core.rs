@@ -6,10 +6,10 @@
 use std::time::Duration;
 
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
-use quorate::config::resolve;
-use quorate::plugins::registry;
-use quorate::sim::core_bench::{CoreBench, Measured};
-use quorate::sim::shapes::PodShape;
+use quorate::internal::config::resolve;
+use quorate::internal::plugins::registry;
+use quorate::internal::sim::core_bench::{CoreBench, Measured};
+use quorate::internal::sim::shapes::PodShape;
 
 /// The number of pods on nodes at the start, and the number of pods to schedule.
 const PLACED: usize = 20_000;

@@ -6,7 +6,7 @@
 use std::io::{BufWriter, Write, stdout};
 
 use clap::Parser;
-use quorate::placement::{HOST, RACK, ZONE};
+use quorate::internal::placement::{HOST, RACK, ZONE};
 use serde::Serializer as _;
 use serde::ser::SerializeMap;
 use serde_json::ser::{CompactFormatter, Formatter, PrettyFormatter};

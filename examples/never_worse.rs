@@ -8,12 +8,12 @@ use std::fs::File;
 use std::path::PathBuf;
 
 use clap::Parser;
-use quorate::api::decode::{Format, decode};
-use quorate::plugins::registry;
-use quorate::sim::compare::StrategyResult;
-use quorate::sim::placer::Placer;
-use quorate::sim::simulation::Simulation;
-use quorate::testing::random_cluster;
+use quorate::internal::api::{Format, decode};
+use quorate::internal::plugins::registry;
+use quorate::internal::sim::compare::StrategyResult;
+use quorate::internal::sim::placer::Placer;
+use quorate::internal::sim::simulation::Simulation;
+use quorate::internal::testing::random_cluster;
 
 #[derive(Debug, Parser)]
 struct Args {

@@ -9,17 +9,17 @@ use std::process::{Command, Stdio};
 
 use anstyle::RgbColor;
 use anstyle_svg::{Palette, Term, WIN10_CONSOLE};
-use quorate::analysis::audit::{Acceptances, AuditQuestion, AuditReport, audit};
-use quorate::framework::Framework;
-use quorate::groups::{Catalogue, built_in};
-use quorate::offline::input::read_snapshot;
-use quorate::placement::map::Map;
-use quorate::placement::{FailureDomains, Topology};
-use quorate::plugins::registry;
-use quorate::report::page::HtmlPage;
-use quorate::report::{Invocation, Overview, Screen, headline};
-use quorate::sim::placer::{Placer, PlacerSettings};
-use quorate::snapshot::Snapshot;
+use quorate::internal::analysis::audit::{Acceptances, AuditQuestion, AuditReport, audit};
+use quorate::internal::framework::Framework;
+use quorate::internal::groups::{Catalogue, built_in};
+use quorate::internal::offline::input::read_snapshot;
+use quorate::internal::placement::map::Map;
+use quorate::internal::placement::{FailureDomains, Topology};
+use quorate::internal::plugins::registry;
+use quorate::internal::report::page::HtmlPage;
+use quorate::internal::report::{Invocation, Overview, Screen, headline};
+use quorate::internal::sim::placer::{Placer, PlacerSettings};
+use quorate::internal::snapshot::Snapshot;
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
@@ -56,7 +56,14 @@ fn main() -> Result<()> {
     let folder = root.join(FOLDER);
     fs::create_dir_all(&folder)?;
     fs::write(folder.join("terminal.svg"), terminal(&map, &report))?;
-    let page = HtmlPage::new(&headline(&map), DEMO, &map, &report.findings).render()?;
+    let page = HtmlPage::new(
+        &headline(&map, &report.health),
+        DEMO,
+        &map,
+        &report.findings,
+        &Invocation::plain(),
+    )
+    .render()?;
     photograph(&page, &folder.join("map.png"))
 }
 
@@ -89,7 +96,7 @@ fn terminal(map: &Map, report: &AuditReport) -> String {
     let flags = ["--snapshot".to_owned(), DEMO.to_owned()];
     let invocation = &Invocation::new("quorate", flags.to_vec());
     let screen = &Screen { columns: COLUMNS, is_colored: true };
-    let output = Overview { map, report, invocation, screen, is_verbose: false }.text();
+    let output = Overview { map, report, invocation, screen, is_verbose: false }.text(None);
     let Palette(mut colors) = WIN10_CONSOLE;
     COLORS.iter().for_each(|(place, color)| colors[*place] = *color);
     let term = Term::new().palette(Palette(colors));

@@ -18,10 +18,10 @@ use prometheus::{
     exponential_buckets,
 };
 
-pub use self::admission::admission_review;
+pub(crate) use self::admission::admission_review;
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::exposure::databases;
-pub use self::exposure::{
+pub(crate) use self::exposure::{
     ClusterFigures, LevelFigures, degraded_placement, exposure, group_health,
 };
 pub(crate) use self::holds::{holds, own_pod_failed, preemptions_stopped};
@@ -369,27 +369,27 @@ impl Family {
 }
 
 /// Times one cycle; what it measures is only ever written.
-pub struct Stopwatch(Option<Instant>);
+pub(crate) struct Stopwatch(Option<Instant>);
 
 /// Times filter and score; writes when it is dropped.
-pub struct AlgorithmTimer(Stopwatch);
+pub(crate) struct AlgorithmTimer(Stopwatch);
 
 /// Lets stages be timed from now on.
-pub fn enable_timing() {
+pub(crate) fn enable_timing() {
     TIMED.store(true, Ordering::Relaxed);
 }
 
-pub fn time_attempt() -> Stopwatch {
+pub(crate) fn time_attempt() -> Stopwatch {
     Stopwatch(TIMED.load(Ordering::Relaxed).then(Instant::now))
 }
 
-pub fn time_algorithm() -> AlgorithmTimer {
+pub(crate) fn time_algorithm() -> AlgorithmTimer {
     AlgorithmTimer(time_attempt())
 }
 
 impl Stopwatch {
     /// The cycle ended with this result.
-    pub fn end(self, result: &str, profile: &str) {
+    pub(crate) fn end(self, result: &str, profile: &str) {
         METRICS.schedule_attempts.with_label_values(&[result, profile]).inc();
         if let Some(started) = self.0 {
             let duration = METRICS.attempt_duration.with_label_values(&[result, profile]);
@@ -407,91 +407,91 @@ impl Drop for AlgorithmTimer {
 }
 
 /// A pod was bound, so long after it was decided.
-pub fn scheduled(profile: &str, after: Duration) {
+pub(crate) fn scheduled(profile: &str, after: Duration) {
     let labels = &["scheduled", profile];
     METRICS.schedule_attempts.with_label_values(labels).inc();
     METRICS.attempt_duration.with_label_values(labels).observe(after.as_secs_f64());
 }
 
 /// A pod of ours is seen on its node, so long after it was first seen.
-pub fn pod_scheduled(attempts: u32, after: Duration) {
+pub(crate) fn pod_scheduled(attempts: u32, after: Duration) {
     METRICS.attempts_per_pod.observe(f64::from(attempts));
     let label = if attempts < 15 { attempts.to_string() } else { "15+".to_owned() };
     METRICS.sli_duration.with_label_values(&[&label]).observe(after.as_secs_f64());
 }
 
-pub fn pending_pods(queue: &str, pods: usize) {
+pub(crate) fn pending_pods(queue: &str, pods: usize) {
     METRICS.pending_pods.with_label_values(&[queue]).set(pods as f64);
 }
 
-pub fn queue_incoming(queue: &str, event: &str) {
+pub(crate) fn queue_incoming(queue: &str, event: &str) {
     METRICS.queue_incoming.with_label_values(&[queue, event]).inc();
 }
 
-pub fn preemption_attempt() {
+pub(crate) fn preemption_attempt() {
     METRICS.preemption_attempts.inc();
 }
 
 /// So many pods have to leave a node for one pod.
-pub fn preemption_victims(pods: usize) {
+pub(crate) fn preemption_victims(pods: usize) {
     METRICS.preemption_victims.observe(pods as f64);
 }
 
 /// A plugin broke its contract, in the way that `kind` names.
-pub fn plugin_misbehaved(plugin: &str, kind: &str) {
+pub(crate) fn plugin_misbehaved(plugin: &str, kind: &str) {
     METRICS.plugin_misbehaviour.with_label_values(&[plugin, kind]).inc();
 }
 
-pub fn bind_conflict() {
+pub(crate) fn bind_conflict() {
     METRICS.bind_conflicts.inc();
 }
 
-pub fn bind_unknown() {
+pub(crate) fn bind_unknown() {
     METRICS.bind_unknown.inc();
 }
 
-pub fn bind_failed() {
+pub(crate) fn bind_failed() {
     METRICS.bind_failed.iter().for_each(IntCounter::inc);
 }
 
-pub fn bindings_in_doubt(bindings: u32) {
+pub(crate) fn bindings_in_doubt(bindings: u32) {
     METRICS.bindings_in_doubt.with_label_values::<&str>(&[]).set(f64::from(bindings));
 }
 
 /// A kubelet rejected a pod. Resources have any name, so the rarer ones share one series.
-pub fn kubelet_rejection(reason: &str) {
+pub(crate) fn kubelet_rejection(reason: &str) {
     let reason =
         REJECTION_REASONS.into_iter().find(|known| *known == reason).unwrap_or("OutOfOther");
     METRICS.kubelet_rejections.with_label_values(&[reason]).inc();
 }
 
 /// A kind was last heard of so long ago.
-pub fn watch_staleness(kind: &str, age: Duration) {
+pub(crate) fn watch_staleness(kind: &str, age: Duration) {
     METRICS.watch_staleness.with_label_values(&[kind]).set(age.as_secs_f64());
 }
 
 /// A kind has been listed from beginning to end.
-pub fn watch_listed(kind: &str) {
+pub(crate) fn watch_listed(kind: &str) {
     METRICS.watch_lists.with_label_values(&[kind]).inc();
 }
 
 /// Some objects of a kind could not be read.
-pub fn watch_unreadable(kind: &str, objects: usize) {
+pub(crate) fn watch_unreadable(kind: &str, objects: usize) {
     METRICS.watch_unreadable.with_label_values(&[kind]).inc_by(objects as u64);
 }
 
 /// Everything of a kind was compared with the cache.
-pub fn cache_audited(kind: &str) {
+pub(crate) fn cache_audited(kind: &str) {
     METRICS.cache_audits.with_label_values(&[kind]).inc();
 }
 
 /// An object was otherwise in the cache, in this field.
-pub fn cache_difference(kind: &str, field: &str) {
+pub(crate) fn cache_difference(kind: &str, field: &str) {
     METRICS.cache_differences.with_label_values(&[kind, field]).inc();
 }
 
 /// A pod was bound by others, which the shadow would have done like this.
-pub fn shadowed(result: &str) {
+pub(crate) fn shadowed(result: &str) {
     METRICS.shadowed.with_label_values(&[result]).inc();
 }
 
@@ -508,32 +508,32 @@ pub(crate) fn shadow_exposed(as_placed: usize, with_quorate: usize, untried: usi
 }
 
 /// So many pods wait, and the shadow waits with them.
-pub fn shadow_pending(pods: usize) {
+pub(crate) fn shadow_pending(pods: usize) {
     METRICS.shadow_pending.with_label_values::<&str>(&[]).set(pods as f64);
 }
 
 /// A call of the binding machine ended.
-pub fn call(call: &str, outcome: &str) {
+pub(crate) fn call(call: &str, outcome: &str) {
     METRICS.calls.with_label_values(&[call, outcome]).inc();
 }
 
 /// A condition, a status or an event was written, or was not.
-pub fn report(report: &str, outcome: &str) {
+pub(crate) fn report(report: &str, outcome: &str) {
     METRICS.reports.with_label_values(&[report, outcome]).inc();
 }
 
 /// Whether this process leads, by the name of the lease.
-pub fn leader(lease: &str, leads: bool) {
+pub(crate) fn leader(lease: &str, leads: bool) {
     METRICS.leader.with_label_values(&[lease]).set(f64::from(u8::from(leads)));
 }
 
 /// A renewal of the lease had to read it first.
-pub fn leader_slowpath(lease: &str) {
+pub(crate) fn leader_slowpath(lease: &str) {
     METRICS.leader_slowpath.with_label_values(&[lease]).inc();
 }
 
 /// All metrics in the text format of Prometheus.
-pub fn render() -> String {
+pub(crate) fn render() -> String {
     let encoder = prometheus::TextEncoder::new();
     encoder.encode_to_string(&METRICS.all.registry.gather()).unwrap_or_default()
 }

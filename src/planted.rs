@@ -257,13 +257,13 @@ impl Bug {
         name
     }
 
-    pub fn of_name(name: &str) -> Option<Self> {
+    pub(crate) fn of_name(name: &str) -> Option<Self> {
         Self::every().find(|bug| bug.name() == name)
     }
 }
 
 /// Whether bugs can be switched on.
-pub const PLANTED: bool = cfg!(any(test, feature = "planted"));
+pub(crate) const PLANTED: bool = cfg!(any(test, feature = "planted"));
 
 #[cfg(any(test, feature = "planted"))]
 mod switch {
@@ -277,12 +277,12 @@ mod switch {
 
     /// Whether this bug is switched on in this thread.
     #[inline]
-    pub fn planted(bug: Bug) -> bool {
+    pub(crate) fn planted(bug: Bug) -> bool {
         BUG.get() == Some(bug)
     }
 
     /// Switches a bug on in this thread, or all off.
-    pub fn plant(bug: Option<Bug>) {
+    pub(crate) fn plant(bug: Option<Bug>) {
         BUG.set(bug);
     }
 }
@@ -301,7 +301,7 @@ mod switch {
     pub fn plant(_: Option<Bug>) {}
 }
 
-pub use switch::{plant, planted};
+pub(crate) use switch::{plant, planted};
 
 /// A scripted test passes, and fails with the bug.
 #[cfg(test)]

@@ -12,7 +12,7 @@ use crate::steps::printable;
 
 /// The format of the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
-pub enum LogFormat {
+pub(crate) enum LogFormat {
     /// Text.
     #[default]
     Text,
@@ -21,7 +21,7 @@ pub enum LogFormat {
 }
 
 /// Starts the log. `level` is a level or a list of directives; the default is RUST_LOG.
-pub fn start(format: LogFormat, level: Option<&str>) -> Result<(), ParseError> {
+pub(crate) fn start(format: LogFormat, level: Option<&str>) -> Result<(), ParseError> {
     let builder = EnvFilter::builder().with_default_directive(LevelFilter::INFO.into());
     let mut filter = match level {
         Some(level) => builder.parse(level)?,

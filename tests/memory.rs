@@ -8,11 +8,11 @@ use std::alloc::System;
 use std::fmt::Write;
 use std::sync::Mutex;
 
-use quorate::api::{self, Kind, ObjectChange};
-use quorate::config::resolve;
-use quorate::model::Instant;
-use quorate::plugins::registry;
-use quorate::scheduler::{Event, RepairSettings, Scheduler};
+use quorate::internal::api::{self, Kind, ObjectChange};
+use quorate::internal::config::resolve;
+use quorate::internal::model::Instant;
+use quorate::internal::plugins::registry;
+use quorate::internal::scheduler::{Event, RepairSettings, Scheduler};
 use serde_json::{Value, json};
 use stats_alloc::{INSTRUMENTED_SYSTEM, StatsAlloc};
 

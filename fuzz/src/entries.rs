@@ -7,20 +7,20 @@ use std::sync::OnceLock;
 #[cfg(feature = "kubernetes")]
 use std::time::Duration;
 
-use quorate::analysis::conformance;
-use quorate::api::{self, Format, Kind, Object, ObjectChange};
-use quorate::config::{self, EffectiveConfiguration};
-use quorate::framework::{Framework, Registry};
-use quorate::groups::Catalogue;
-use quorate::model::{Instant, LabelSelector, Labels, NodeSelector, Quantity};
-use quorate::offline::expand::missing_pods;
-use quorate::offline::openb;
-use quorate::plugins::registry;
-use quorate::scheduler::recording::{self, Reader};
-use quorate::scheduler::{Credit, Effect, Event, Outcome, Reply, Scheduler};
-use quorate::sim::experiment::Experiment;
-use quorate::snapshot::{NodeInfo, PodInfo, Snapshot};
-use quorate::watch::{StreamEvent, Watch, WatchStep};
+use quorate::internal::analysis::conformance;
+use quorate::internal::api::{self, Format, Kind, Object, ObjectChange};
+use quorate::internal::config::{self, EffectiveConfiguration};
+use quorate::internal::framework::{Framework, Registry};
+use quorate::internal::groups::Catalogue;
+use quorate::internal::model::{Instant, LabelSelector, Labels, NodeSelector, Quantity};
+use quorate::internal::offline::expand::missing_pods;
+use quorate::internal::offline::openb;
+use quorate::internal::plugins::registry;
+use quorate::internal::scheduler::recording::{self, Reader};
+use quorate::internal::scheduler::{Credit, Effect, Event, Outcome, Reply, Scheduler};
+use quorate::internal::sim::experiment::Experiment;
+use quorate::internal::snapshot::{NodeInfo, PodInfo, Snapshot};
+use quorate::internal::watch::{StreamEvent, Watch, WatchStep};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -275,7 +275,7 @@ pub fn decisions(data: &[u8]) {
 /// and nothing may be written after the end of its term.
 #[cfg(feature = "kubernetes")]
 pub fn lease(data: &[u8]) {
-    use quorate::lease::{Election, ElectionSettings, ElectionStep};
+    use quorate::internal::lease::{Election, ElectionSettings, ElectionStep};
     let settings = ElectionSettings {
         identity: "one".into(),
         lease_duration: Duration::from_secs(15),
@@ -293,7 +293,8 @@ pub fn lease(data: &[u8]) {
                     Some(b'5') => 500,
                     _ => 200,
                 };
-                let answer = quorate::kubernetes::lease_answer(code, line.get(1..).unwrap_or(&[]));
+                let answer =
+                    quorate::internal::kubernetes::lease_answer(code, line.get(1..).unwrap_or(&[]));
                 election.answered(now, call.number, answer, 7);
             }
             ElectionStep::Wait(until) => now = until.max(now.plus(Duration::from_secs(1))),

@@ -3,16 +3,16 @@
 
 #[cfg(feature = "kubernetes")]
 pub(crate) mod assignment;
-pub mod audit;
-pub mod conformance;
+pub(crate) mod audit;
+pub(crate) mod conformance;
 pub(crate) mod controllers;
 pub(crate) mod drain;
-pub mod explain;
+pub(crate) mod explain;
 pub(crate) mod extenders;
 pub(crate) mod forecast;
 pub(crate) mod gist;
-pub mod plan;
-pub mod policy_status;
+pub(crate) mod plan;
+pub(crate) mod policy_status;
 pub(crate) mod present;
 #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 pub(crate) mod problems;
@@ -22,7 +22,7 @@ pub(crate) mod replay;
 mod roles;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod shadow;
-pub mod unserved;
+pub(crate) mod unserved;
 pub(crate) mod verdict;
 pub(crate) mod warnings;
 pub(crate) mod words;

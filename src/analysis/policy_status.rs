@@ -6,19 +6,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::api::policy::{DegradedLevel, PolicyCondition, WorstGroup};
-use crate::api::{ObjectMeta, PlacementPolicyStatus};
-use crate::groups::{PlacementPolicySpec, PolicyError, Source};
+use crate::api::{ObjectMeta, PlacementPolicySpec, PlacementPolicyStatus};
+use crate::groups::{PolicyError, Source};
 use crate::model::{PodKey, Selector, Str};
 use crate::placement::map::DECLARED;
 use crate::placement::{ClusterStanding, FailureDomains, Gap, GroupStanding, Rating, Stops};
 use crate::snapshot::{NamespaceScope, PodQuery, View};
 
 /// The most entries in `status.degraded`. The limit keeps the object small.
-pub const DEGRADED_MAX: usize = 100;
+pub(crate) const DEGRADED_MAX: usize = 100;
 /// The most groups at risk that `status.worst` lists. People do not read more.
-pub const WORST_MAX: usize = 20;
+pub(crate) const WORST_MAX: usize = 20;
 /// The most domains that the status names for each group at risk.
-pub const LOST_BY_MAX: usize = 8;
+pub(crate) const LOST_BY_MAX: usize = 8;
 
 /// The level that the status shows for a domain that users have declared, and no node label
 /// defines.
@@ -69,7 +69,7 @@ pub enum PolicyProblem {
 impl PolicyProblem {
     /// Returns why a policy does not work as written, or None if it has no problem. `has_groups` is
     /// whether any group follows it.
-    pub fn of(
+    pub(crate) fn of(
         view: &View<'_>,
         domains: &FailureDomains,
         policy: &PodKey,
@@ -121,7 +121,7 @@ impl PolicyProblem {
 
     /// Returns the field of the policy to correct. Returns None for an unused policy, and for an
     /// invalid one, whose error describes the problem.
-    pub fn field(&self) -> Option<Str> {
+    pub(crate) fn field(&self) -> Option<Str> {
         match self {
             Self::Invalid(_) | Self::Unused => None,
             Self::UnknownLevels(_) => Some("spec.levels".into()),
@@ -175,7 +175,7 @@ fn other_policy(view: &View<'_>, policy: &PodKey, spec: &PlacementPolicySpec) ->
 }
 
 /// The policy that a group follows, if any. The namespace of a ClusterPlacementPolicy is empty.
-pub fn policy_of(group: &GroupStanding<'_>) -> Option<PodKey> {
+pub(crate) fn policy_of(group: &GroupStanding<'_>) -> Option<PodKey> {
     match &group.definition.source {
         Source::Policy(name) => Some(PodKey::new(group.key.namespace.clone(), name.clone())),
         Source::ClusterPolicy(name) => Some(PodKey::new("", name.clone())),

@@ -15,7 +15,7 @@ const APPLICATION: &str = "app.kubernetes.io/name";
 
 /// Whether this pod is pending, and the scheduler in its `schedulerName` does not seem to run.
 /// kube-scheduler is always assumed to run.
-pub fn is_unserved(view: &View<'_>, pod: &PodInfo) -> bool {
+pub(crate) fn is_unserved(view: &View<'_>, pod: &PodInfo) -> bool {
     let name = &pod.template.scheduler_name;
     expects_scheduler(pod)
         && !has_trace(view, pod)
@@ -23,7 +23,7 @@ pub fn is_unserved(view: &View<'_>, pod: &PodInfo) -> bool {
 }
 
 /// Returns the pending pods whose scheduler does not seem to run, by their `schedulerName`.
-pub fn unserved(view: &View<'_>, pods: &[api::Pod]) -> BTreeMap<Str, Vec<PodKey>> {
+pub(crate) fn unserved(view: &View<'_>, pods: &[api::Pod]) -> BTreeMap<Str, Vec<PodKey>> {
     let (handled, waiting): (Vec<PodInfo>, Vec<PodInfo>) = pods
         .iter()
         .filter(|pod| pod.spec.node_name.is_empty())

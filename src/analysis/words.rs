@@ -54,7 +54,7 @@ pub(crate) fn database(group: &str) -> &str {
 }
 
 /// Returns the word for a domain of this level, such as `zone` for `topology.kubernetes.io/zone`.
-pub fn level(key: &str) -> &str {
+pub(crate) fn level(key: &str) -> &str {
     match key {
         HOST => "host",
         RACK => "rack",

@@ -10,7 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::model::{Quantity, Str, quoted};
 
 /// Quantities by resource name.
-pub type ResourceList = BTreeMap<Str, Quantity>;
+pub(crate) type ResourceList = BTreeMap<Str, Quantity>;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]

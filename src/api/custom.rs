@@ -18,7 +18,7 @@ use crate::model::{Str, null_as_default};
 
 /// The annotation with which users accept what the audit finds about a database. Its value is the
 /// reason.
-pub const ACCEPT: &str = "quorate.dev/accept";
+pub(crate) const ACCEPT: &str = "quorate.dev/accept";
 
 /// The annotations with which users make an operator leave a database alone, and their values.
 const PAUSE_ANNOTATIONS: [(&str, &str); 5] = [
@@ -194,7 +194,7 @@ impl CustomResource {
 const SPEC: &str = "spec.";
 
 /// The values that the members of a group have for a label.
-pub type LabelValues<'f, 'a> = dyn Fn(&str) -> BTreeSet<&'a Str> + 'f;
+pub(crate) type LabelValues<'f, 'a> = dyn Fn(&str) -> BTreeSet<&'a Str> + 'f;
 
 /// One field of a path.
 struct PathSegment<'a> {

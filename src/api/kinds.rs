@@ -265,12 +265,6 @@ impl<T: Watched> From<Change<T>> for ObjectChange {
 }
 
 impl Kind {
-    /// The kind with this name and group.
-    pub fn find(group: &str, name: &str) -> Option<Self> {
-        let is_it = |kind: &Self| kind.row().name == name && kind.row().group == group;
-        Self::ALL.iter().copied().find(is_it)
-    }
-
     /// The name in manifests: `StatefulSet`.
     pub const fn name(self) -> &'static str {
         self.row().name
@@ -359,7 +353,6 @@ mod tests {
         for kind in Kind::ALL {
             let text = serde_json::to_string(kind).unwrap();
             assert_eq!(serde_json::from_str::<Kind>(&text).unwrap(), *kind);
-            assert_eq!(Kind::find(kind.group(), kind.name()), Some(*kind));
         }
         assert!(serde_json::from_str::<Kind>("\"widgets\"").is_err());
     }

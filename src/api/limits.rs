@@ -10,18 +10,18 @@ use super::pod::{Affinity, PodAffinity, PodAffinityTerm, PodSpec};
 use crate::model::{LabelSelector, NodeSelectorTerm};
 
 /// Required and preferred terms of pod affinity and anti-affinity.
-pub const POD_TERMS_MAX: usize = 128;
+pub(crate) const POD_TERMS_MAX: usize = 128;
 /// Conditions on labels of pods and namespaces in pod affinity and spread constraints, or in the
 /// selectors of the default spread constraints. Each one may have to be checked for every pod.
-pub const POD_CONDITIONS_MAX: usize = 256;
+pub(crate) const POD_CONDITIONS_MAX: usize = 256;
 /// Spread constraints. Each one counts all domains of its key.
-pub const SPREAD_CONSTRAINTS_MAX: usize = 32;
+pub(crate) const SPREAD_CONSTRAINTS_MAX: usize = 32;
 /// Terms of node affinity and their conditions. Each one may have to be checked for every node.
-pub const NODE_CONDITIONS_MAX: usize = 1024;
+pub(crate) const NODE_CONDITIONS_MAX: usize = 1024;
 /// Tolerations. Each one may have to be compared with every taint.
-pub const TOLERATIONS_MAX: usize = 1024;
+pub(crate) const TOLERATIONS_MAX: usize = 1024;
 /// Different resources that the containers request. Each one needs memory for every node.
-pub const RESOURCES_MAX: usize = 256;
+pub(crate) const RESOURCES_MAX: usize = 256;
 
 /// An exceeded limit: the field, the number, what was counted, and the limit.
 struct Excess {
@@ -32,7 +32,7 @@ struct Excess {
 }
 
 /// The first limit that the spec exceeds.
-pub fn excess(spec: &PodSpec) -> Option<String> {
+pub(crate) fn excess(spec: &PodSpec) -> Option<String> {
     let counts = counts(spec);
     let excess = counts.into_iter().find(|count| count.count > count.max)?;
     let Excess { field, count, of, max } = excess;

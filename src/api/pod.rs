@@ -19,7 +19,7 @@ const MESH_PROXIES: [&str; 5] =
     ["linkerd-proxy", "istio-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar"];
 
 /// The scheduler that the API server writes into pods that name none.
-pub const DEFAULT_SCHEDULER: &str = "default-scheduler";
+pub(crate) const DEFAULT_SCHEDULER: &str = "default-scheduler";
 /// The names under which kube-scheduler places ordinary pods. GKE gives all of them the second one
 /// in clusters with the autoscaling profile `optimize-utilization`.
 pub(crate) const DEFAULT_SCHEDULERS: [&str; 2] =

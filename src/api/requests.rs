@@ -19,7 +19,7 @@ pub struct Usage {
 
 /// Which parts of a pod a sum includes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counting {
+pub(crate) struct Counting {
     /// Includes the allocated and actual resources, which can differ from the spec after an
     /// in-place resize.
     pub status: bool,
@@ -43,39 +43,24 @@ enum RequestSource {
 }
 
 /// The requests of a pending pod.
-pub fn requests(pod: &Pod) -> Resources {
+pub(crate) fn requests(pod: &Pod) -> Resources {
     rounded(pod, Counting { pod_level: true, ..Counting::default() })
 }
 
-/// The requests of a pod on a node, also during an in-place resize.
-pub fn running_requests(pod: &Pod) -> Resources {
-    rounded(pod, Counting { pod_level: true, status: true, ..Counting::default() })
-}
-
 /// The requests of a pending pod, with defaults for containers without CPU or memory requests.
-pub fn non_zero_requests(pod: &Pod) -> Resources {
+pub(crate) fn non_zero_requests(pod: &Pod) -> Resources {
     let defaults = Counting { default_cpu: true, default_memory: true, ..Counting::default() };
     rounded(pod, Counting { pod_level: true, ..defaults })
 }
 
-/// The requests of the containers of a pending pod, without pod-level resources.
-pub fn without_pod_level(pod: &Pod) -> Resources {
-    rounded(pod, Counting::default())
-}
-
 /// The requests of a pending pod for the score of NodeResourcesFit: those of its containers, with
 /// defaults. As in kube-scheduler before 1.38, pod-level resources do not count.
-pub fn scored_requests(pod: &Pod) -> Resources {
+pub(crate) fn scored_requests(pod: &Pod) -> Resources {
     rounded(pod, Counting { default_cpu: true, default_memory: true, ..Counting::default() })
 }
 
-/// The limits of a pending pod.
-pub fn limits(pod: &Pod) -> Resources {
-    Resources::from_amounts(&limit_amounts(pod))
-}
-
 /// What a pod adds to the sums of its node.
-pub fn usage(pod: &Pod) -> Usage {
+pub(crate) fn usage(pod: &Pod) -> Usage {
     let counting = Counting { pod_level: true, status: true, ..Counting::default() };
     let amounts = amounts(pod, counting);
     let requested = Resources::from_amounts(&amounts);
@@ -137,7 +122,7 @@ pub(crate) fn usage_since_1_38(pod: &Pod) -> Option<Usage> {
 }
 
 /// The requests of a pod before rounding.
-pub fn amounts(pod: &Pod, counting: Counting) -> ResourceList {
+pub(crate) fn amounts(pod: &Pod, counting: Counting) -> ResourceList {
     let mut sum = container_amounts(pod, counting);
     if counting.pod_level && pod_level_requests(pod) {
         for (name, amount) in pod_level_amounts(pod, counting) {
@@ -151,7 +136,7 @@ pub fn amounts(pod: &Pod, counting: Counting) -> ResourceList {
 }
 
 /// The limits of a pending pod before rounding. Overhead is added to existing limits.
-pub fn limit_amounts(pod: &Pod) -> ResourceList {
+pub(crate) fn limit_amounts(pod: &Pod) -> ResourceList {
     let mut sum = aggregate(pod, Counting::default(), RequestSource::Limits);
     if let Some(resources) = &pod.spec.resources {
         let supported = resources.limits.iter().filter(|(name, _)| has_pod_level(name));

@@ -12,7 +12,7 @@ use crate::model::Labels;
 const CHECKED_FROM: usize = 16 << 10;
 /// The maximum size of a part of a pod on a node, as JSON. This is enough for about 50 affinity
 /// terms or 200 labels.
-pub const PART_BYTES_MAX: usize = 16 << 10;
+pub(crate) const PART_BYTES_MAX: usize = 16 << 10;
 /// The most memory for the labels, the owner and the spec of one pod. Normal pods need 3 to 20 KiB.
 const POD_MEMORY_MAX: usize = 128 << 10;
 /// The memory that an entry of a list or a map takes beside its text.

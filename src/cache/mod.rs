@@ -39,7 +39,7 @@ use crate::snapshot::{ClaimDecision, PodInfo, Snapshot};
 
 /// All known pods, and the snapshot of the cluster.
 #[derive(Debug, Default)]
-pub struct Cache {
+pub(crate) struct Cache {
     pub snapshot: Snapshot,
     pub(crate) requests: NamespaceRequests,
     pods: FxHashMap<Str, CachedPod>,
@@ -78,7 +78,7 @@ struct CachedPod {
 
 /// The state of a pod.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum PodState {
+pub(crate) enum PodState {
     /// The pod is not bound, and Quorate has not chosen a node for it.
     Pending,
     /// Quorate has chosen a node, and the API server does not show it yet.
@@ -91,7 +91,7 @@ pub enum PodState {
 
 /// The effect of an event about a pod.
 #[derive(Clone, Debug, PartialEq)]
-pub enum PodChange {
+pub(crate) enum PodChange {
     /// There is a new pending pod.
     Appeared(Arc<PodInfo>),
     /// A pending pod has changed. It may be assumed on a node.
@@ -110,7 +110,7 @@ pub enum PodChange {
 
 impl Cache {
     /// Handles a pod from the API server. An earlier pod with the same name must have been removed.
-    pub fn set_pod(&mut self, pod: &api::Pod) -> PodChange {
+    pub(crate) fn set_pod(&mut self, pod: &api::Pod) -> PodChange {
         // Ignore an older version of the pod: an API response can overtake the watch.
         let known = self.pods.get(&pod.metadata.uid).map(|entry| &entry.info.resource_version);
         if known.is_some_and(|known| is_older(&pod.metadata.resource_version, known)) {
@@ -158,22 +158,22 @@ impl Cache {
 
     /// Notes that an API response has shown a pod as deleted or finished, so that a lagging watch
     /// does not add it again.
-    pub fn note_gone(&mut self, key: PodKey, uid: Str) {
+    pub(crate) fn note_gone(&mut self, key: PodKey, uid: Str) {
         self.told_gone.insert(key, uid);
     }
 
     /// Whether the pod is deleted or finished, and only the watch does not show it yet.
-    pub fn is_told_gone(&self, key: &PodKey, uid: &str) -> bool {
+    pub(crate) fn is_told_gone(&self, key: &PodKey, uid: &str) -> bool {
         self.told_gone.get(key).is_some_and(|gone| **gone == *uid)
     }
 
     /// Drops the note of `note_gone`, once the watch has caught up.
-    pub fn forget_gone(&mut self, key: &PodKey) {
+    pub(crate) fn forget_gone(&mut self, key: &PodKey) {
         self.told_gone.remove(key);
     }
 
     /// Removes a pod. The uid can be empty if only the name is known.
-    pub fn remove_pod(&mut self, key: &PodKey, uid: &str) -> PodChange {
+    pub(crate) fn remove_pod(&mut self, key: &PodKey, uid: &str) -> PodChange {
         let known = self.uid_of(key).filter(|known| uid.is_empty() || ***known == *uid);
         let Some(uid) = known.cloned() else {
             return PodChange::Nothing;
@@ -194,7 +194,7 @@ impl Cache {
     }
 
     /// The uid of the current pod with this name.
-    pub fn uid_of(&self, key: &PodKey) -> Option<&Str> {
+    pub(crate) fn uid_of(&self, key: &PodKey) -> Option<&Str> {
         self.names.get(key).map(|PodByName(pod)| &pod.uid)
     }
 
@@ -203,42 +203,39 @@ impl Cache {
         self.names.get(key).map(|PodByName(pod)| pod)
     }
 
-    pub fn pod(&self, uid: &str) -> Option<&Arc<PodInfo>> {
+    pub(crate) fn pod(&self, uid: &str) -> Option<&Arc<PodInfo>> {
         self.pods.get(uid).map(|entry| &entry.info)
     }
 
     /// Whether the pod is on this node because Quorate bound it there.
-    pub fn is_bound_by_us(&self, uid: &str, node: &str) -> bool {
+    pub(crate) fn is_bound_by_us(&self, uid: &str, node: &str) -> bool {
         self.pods.get(uid).is_some_and(|entry| {
             entry.is_bound_by_us || entry.state.node().is_some_and(|assumed| **assumed == *node)
         })
     }
 
-    pub fn state(&self, uid: &str) -> Option<&PodState> {
+    pub(crate) fn state(&self, uid: &str) -> Option<&PodState> {
         self.pods.get(uid).map(|entry| &entry.state)
     }
 
     /// The names of all pods, in no particular order.
-    pub fn keys(&self) -> impl Iterator<Item = &PodKey> {
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &PodKey> {
         self.names.iter().map(|PodByName(pod)| &pod.key)
     }
 
     /// The number of pods.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.pods.len()
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.pods.is_empty()
-    }
-
     /// The number of pods that count on a node but are not shown there yet.
-    pub fn assumed(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn assumed(&self) -> usize {
         self.pods.values().filter(|entry| entry.state.node().is_some()).count()
     }
 
     /// Counts a pending pod on a node, with the decisions about its claims.
-    pub fn assume(&mut self, uid: &Str, node: &Str, claims: &[ClaimDecision]) {
+    pub(crate) fn assume(&mut self, uid: &Str, node: &Str, claims: &[ClaimDecision]) {
         let Some(entry) = self.pods.get_mut(uid) else {
             return;
         };
@@ -274,7 +271,7 @@ impl Cache {
     }
 
     /// The outcome of the binding is unknown. The pod still counts on its node.
-    pub fn doubt(&mut self, uid: &str) {
+    pub(crate) fn doubt(&mut self, uid: &str) {
         let Some(entry) = self.pods.get_mut(uid) else {
             return;
         };
@@ -285,7 +282,7 @@ impl Cache {
 
     /// Makes an assumed pod pending again, and frees its room and volumes. Call this only when its
     /// binding can no longer succeed.
-    pub fn forget(&mut self, uid: &str) {
+    pub(crate) fn forget(&mut self, uid: &str) {
         let Some(entry) = self.pods.get_mut(uid) else {
             return;
         };
@@ -321,7 +318,7 @@ impl Cache {
     }
 
     /// Reserves a node for a pending pod, before the API server shows the nomination.
-    pub fn nominate(&mut self, uid: &Str, node: &Str) {
+    pub(crate) fn nominate(&mut self, uid: &Str, node: &Str) {
         let Some(entry) = self.pods.get(uid).filter(|entry| entry.state == PodState::Pending)
         else {
             return;
@@ -332,7 +329,7 @@ impl Cache {
     }
 
     /// The node that is nominated for a pending pod, which the API server may not show yet.
-    pub fn nominated_node<'a>(&'a self, pod: &'a PodInfo) -> &'a Str {
+    pub(crate) fn nominated_node<'a>(&'a self, pod: &'a PodInfo) -> &'a Str {
         match self.nominations.get(&pod.uid) {
             Some(Nomination::New(node)) => node,
             _ => &pod.nominated_node,
@@ -361,7 +358,7 @@ impl Cache {
 
     /// Ends the reservation of a nominated node, whatever the API server shows. Returns whether
     /// there was one.
-    pub fn end_nomination(&mut self, uid: &Str, node: &Str) -> bool {
+    pub(crate) fn end_nomination(&mut self, uid: &Str, node: &Str) -> bool {
         let was_kept = self.snapshot.is_nominated(uid, node);
         self.snapshot.withdraw_nomination(uid);
         let shown = self.pods.get(uid).map(|entry| entry.info.nominated_node.clone());

@@ -16,7 +16,7 @@ use crate::report::assumptions_text;
 const SCHEMA: &str = "quorate.dev/assumptions/v1";
 
 #[derive(Debug, clap::Args)]
-pub struct AssumptionsArgs {
+pub(crate) struct AssumptionsArgs {
     /// The database, as NAMESPACE/NAME.
     database: String,
     #[command(flatten)]
@@ -26,7 +26,7 @@ pub struct AssumptionsArgs {
     output: Format,
 }
 
-pub fn run(args: &AssumptionsArgs) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &AssumptionsArgs) -> anyhow::Result<ExitCode> {
     let invocation = args.scope.invocation();
     let mut report = examine(&args.scope, &[])?.report;
     report.connect(&invocation.connection());

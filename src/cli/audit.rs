@@ -25,11 +25,11 @@ use crate::placement::FailureDomains;
 use crate::placement::map::Map;
 use crate::plugins::registry;
 use crate::report::page::HtmlPage;
-use crate::report::{Overview, audit_v1, headline_now, junit, junit_failing_on, sarif};
+use crate::report::{Overview, audit_v1, headline, junit, sarif};
 use crate::sim::placer::{Placer, PlacerSettings};
 
 #[derive(Debug, clap::Args)]
-pub struct AuditArgs {
+pub(crate) struct AuditArgs {
     #[command(flatten)]
     scope: ScopeArgs,
     #[command(flatten)]
@@ -77,12 +77,12 @@ enum AuditFormat {
 }
 
 /// What is known about the databases of a cluster.
-pub struct Audited {
+pub(crate) struct Audited {
     pub map: Map,
     pub report: AuditReport,
 }
 
-pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode> {
     let lost = losses(&args.if_lost).context("--if-lost")?;
     let named = args.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
     let accepted: Vec<String> = named.keys().cloned().collect();
@@ -126,14 +126,16 @@ pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode>
         AuditFormat::Yaml => print_yaml(report)?,
         AuditFormat::JsonV1 => print_json(&audit_v1(report)?)?,
         AuditFormat::Html => {
-            let headline = headline_now(map, &report.health);
+            let headline = headline(map, &report.health);
             let call = args.scope.invocation();
-            let page = HtmlPage::of_audit(&headline, &source, map, &report.findings, &call);
+            let page = HtmlPage::new(&headline, &source, map, &report.findings, &call);
             print(&page.with_health(&report.health).with_accepted(&report.accepted).render()?)?;
         }
         AuditFormat::Sarif => print_json(&sarif(report, &args.scope.first_source()))?,
-        AuditFormat::Junit if args.fail_on.is_empty() => print(&junit(report)?)?,
-        AuditFormat::Junit => print(&junit_failing_on(report, &args.fail_on)?)?,
+        AuditFormat::Junit if args.fail_on.is_empty() => {
+            print(&junit(report, &[Gate::Risk, Gate::Down])?)?
+        }
+        AuditFormat::Junit => print(&junit(report, &args.fail_on)?)?,
         AuditFormat::Text => {
             let overview = Overview {
                 map,
@@ -142,7 +144,7 @@ pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode>
                 screen: &screen(),
                 is_verbose: args.verbose,
             };
-            print(&overview.text_folding(guesses_zones.then_some(gates)))?;
+            print(&overview.text(guesses_zones.then_some(gates)))?;
         }
     }
 
@@ -165,7 +167,7 @@ fn withhold_advice(report: &mut AuditReport, how: &str) {
 }
 
 /// Reads failure domains such as `zone=a` or `node/a1`.
-pub fn losses(texts: &[String]) -> anyhow::Result<Vec<Loss>> {
+pub(crate) fn losses(texts: &[String]) -> anyhow::Result<Vec<Loss>> {
     let parse = |text: &String| match node_name(text).filter(|name| !name.contains('=')) {
         Some(name) => format!("node={name}").parse(),
         None => text.parse(),
@@ -174,7 +176,7 @@ pub fn losses(texts: &[String]) -> anyhow::Result<Vec<Loss>> {
 }
 
 /// Reads a cluster and audits its databases.
-pub fn examine(scope: &ScopeArgs, lost: &[Loss]) -> anyhow::Result<Audited> {
+pub(crate) fn examine(scope: &ScopeArgs, lost: &[Loss]) -> anyhow::Result<Audited> {
     ask(scope, BTreeMap::new(), |question| {
         let report = audit(&AuditQuestion { lost, ..*question })?;
         Ok(Audited { report, map: map(question) })
@@ -183,7 +185,7 @@ pub fn examine(scope: &ScopeArgs, lost: &[Loss]) -> anyhow::Result<Audited> {
 
 /// Reads a cluster and answers a question about its databases. `accepted` has the reasons for
 /// findings that users have accepted.
-pub fn ask<T>(
+pub(crate) fn ask<T>(
     scope: &ScopeArgs,
     accepted: BTreeMap<String, Str>,
     answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,

@@ -49,7 +49,7 @@ const NEWEST_RELEASE: u32 = 38;
 const NAMES_SHOWN_MAX: usize = 3;
 
 #[derive(Debug, clap::Args)]
-pub struct CheckArgs {
+pub(crate) struct CheckArgs {
     #[command(flatten)]
     scope: ScopeArgs,
     /// A configuration that Quorate is to run with. Checks that its profiles compete with no
@@ -67,7 +67,7 @@ struct CheckReport<'a> {
     checks: &'a [AdvisedCheck],
 }
 
-pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     args.scope.refuse_manifests_without_dump()?;
     let config = args.config.as_ref().map(|file| check_config::read(file, registry)).transpose()?;
     if let Some(objects) = args.scope.cluster.only_policies()? {

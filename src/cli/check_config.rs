@@ -19,7 +19,7 @@ use crate::model::Str;
 const SCHEMA: &str = "quorate.dev/check-config/v1";
 
 #[derive(Debug, clap::Args)]
-pub struct CheckConfigArgs {
+pub(crate) struct CheckConfigArgs {
     /// A SchedulerConfiguration, or a KubeSchedulerConfiguration of kube-scheduler.
     file: PathBuf,
     /// The format of the output.
@@ -76,7 +76,7 @@ struct ScoreReport<'a> {
     weight: i64,
 }
 
-pub fn run(args: &CheckConfigArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &CheckConfigArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let mut config = read(&args.file, registry)?;
     config.notices.extend(config::notices::competition(&config));
     config.notices.extend(config::notices::of_protection(&config));

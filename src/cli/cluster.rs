@@ -62,7 +62,7 @@ const OTHER_HOSTS: &str = "other";
 const DUMPS_SHOWN_MAX: usize = 3;
 
 #[derive(Debug, clap::Args)]
-pub struct ClusterArgs {
+pub(crate) struct ClusterArgs {
     /// A dump, an experiment or manifests: a file, a folder, a tar or zip archive, or - for
     /// standard input. Paths can also stand without this flag. Give several to add more, such as a
     /// policy to try. Manifests alone go to example nodes. By default, the command reads the
@@ -82,7 +82,7 @@ pub struct ClusterArgs {
 
 /// The databases that a command is about, and their failure domains.
 #[derive(Debug, clap::Args)]
-pub struct ScopeArgs {
+pub(crate) struct ScopeArgs {
     #[command(flatten)]
     pub cluster: ClusterArgs,
     /// Show only the databases of this namespace.
@@ -101,7 +101,7 @@ pub struct ScopeArgs {
 
 /// All objects of a cluster that Quorate reads.
 #[derive(Clone)]
-pub struct Cluster {
+pub(crate) struct Cluster {
     pub objects: Objects,
     /// Whether PodDisruptionBudgets are among them. An API server may refuse to list them.
     pub has_budgets: bool,
@@ -164,7 +164,7 @@ impl Cluster {
 
 impl ScopeArgs {
     /// Reads the cluster.
-    pub fn read(&self) -> anyhow::Result<Cluster> {
+    pub(crate) fn read(&self) -> anyhow::Result<Cluster> {
         self.read_for(Selection::default())
     }
 
@@ -174,7 +174,7 @@ impl ScopeArgs {
     }
 
     /// Also reads the events that show why controllers cannot create pods.
-    pub fn read_with_events(&self) -> anyhow::Result<Cluster> {
+    pub(crate) fn read_with_events(&self) -> anyhow::Result<Cluster> {
         self.read_all(true, Selection::default())
     }
 
@@ -192,7 +192,7 @@ impl ScopeArgs {
     }
 
     /// The failure domains. A declared level that no node has is reported.
-    pub fn topology(&self, view: &View<'_>) -> anyhow::Result<Topology> {
+    pub(crate) fn topology(&self, view: &View<'_>) -> anyhow::Result<Topology> {
         let topology = read_topology(self.infrastructure.as_deref(), view)?;
         for (index, key) in absent_levels(&topology, view) {
             warn(format_args!("--infrastructure: levels[{index}]: no node has the label {key}"));
@@ -295,7 +295,7 @@ impl ScopeArgs {
     }
 
     /// Where the databases come from, in a few words.
-    pub fn source(&self) -> String {
+    pub(crate) fn source(&self) -> String {
         self.manifests
             .path()
             .map_or_else(|| self.cluster.source(), |path| path.display().to_string())
@@ -315,13 +315,13 @@ impl ScopeArgs {
     }
 
     /// The same as a single path, if the databases come from files.
-    pub fn first_source(&self) -> String {
+    pub(crate) fn first_source(&self) -> String {
         let path = self.manifests.path().or(self.cluster.snapshot.first().map(PathBuf::as_path));
         path.map_or_else(|| self.source(), |path| path.display().to_string())
     }
 
     /// For a command that looks at a running installation, which manifests cannot stand in for.
-    pub fn refuse_manifests_without_dump(&self) -> anyhow::Result<()> {
+    pub(crate) fn refuse_manifests_without_dump(&self) -> anyhow::Result<()> {
         let has_only_manifests = self.cluster.has_only_manifests.get().is_some();
         if has_only_manifests || (self.manifests.path().is_some() && !self.cluster.is_dump()) {
             bail!(
@@ -334,12 +334,12 @@ impl ScopeArgs {
     }
 
     /// Whether the databases exist in a running cluster.
-    pub fn is_live(&self) -> bool {
+    pub(crate) fn is_live(&self) -> bool {
         !self.cluster.is_dump() && self.manifests.path().is_none()
     }
 
     /// How to call the program again for the same cluster.
-    pub fn invocation(&self) -> Invocation {
+    pub(crate) fn invocation(&self) -> Invocation {
         let mut flags = self.cluster.flags();
         let declared = self.infrastructure.iter();
         let own = self.manifests.flags();
@@ -363,7 +363,7 @@ impl ScopeArgs {
 
 impl ClusterArgs {
     /// The flags that select the same cluster again.
-    pub fn flags(&self) -> Vec<String> {
+    pub(crate) fn flags(&self) -> Vec<String> {
         if self.demo {
             return vec!["--demo".to_owned()];
         }
@@ -374,7 +374,7 @@ impl ClusterArgs {
         dump.collect()
     }
 
-    pub fn is_dump(&self) -> bool {
+    pub(crate) fn is_dump(&self) -> bool {
         self.demo || self.has_snapshot()
     }
 
@@ -383,7 +383,7 @@ impl ClusterArgs {
     }
 
     /// Where the cluster comes from, in a few words.
-    pub fn source(&self) -> String {
+    pub(crate) fn source(&self) -> String {
         if self.demo {
             return "the demo".to_owned();
         }
@@ -398,7 +398,11 @@ impl ClusterArgs {
     }
 
     /// `namespace` is the one to read if the user may not read all.
-    pub fn read(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
+    pub(crate) fn read(
+        &self,
+        namespace: Option<&str>,
+        with_events: bool,
+    ) -> anyhow::Result<Cluster> {
         self.read_with(namespace, with_events, Placing::default()).inspect(|it| warn_of(&it.notes))
     }
 
@@ -563,7 +567,7 @@ fn check_dump(cluster: &mut Cluster, source: &str) -> anyhow::Result<()> {
 }
 
 /// The cluster with its replica groups. Unused presets are reported.
-pub fn snapshot(objects: &Objects, presets: &[Preset]) -> Result<Snapshot, PresetError> {
+pub(crate) fn snapshot(objects: &Objects, presets: &[Preset]) -> Result<Snapshot, PresetError> {
     let snapshot = Snapshot::from_objects(objects, Some(Catalogue::new(presets)?));
     for name in super::preset_files::presets().own_names() {
         if snapshot.groups().iter().all(|(key, _)| key.preset != *name) {

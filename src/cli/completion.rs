@@ -13,13 +13,13 @@ use super::{Cli, print_verbatim};
 const PROGRAM: &str = "quorate";
 
 #[derive(Debug, clap::Args)]
-pub struct CompletionArgs {
+pub(crate) struct CompletionArgs {
     /// The shell.
     #[arg(value_enum)]
     shell: Shell,
 }
 
-pub fn run(args: &CompletionArgs) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &CompletionArgs) -> anyhow::Result<ExitCode> {
     let mut script = Vec::new();
     generate(args.shell, &mut Cli::command(), PROGRAM, &mut script);
     print_verbatim(&String::from_utf8(script)?)?;
@@ -27,7 +27,7 @@ pub fn run(args: &CompletionArgs) -> anyhow::Result<ExitCode> {
 }
 
 /// Prints the man page, with a section for each command.
-pub fn man() -> anyhow::Result<ExitCode> {
+pub(crate) fn man() -> anyhow::Result<ExitCode> {
     let mut page = Vec::new();
     let mut all = Cli::command();
     all.build();

@@ -21,7 +21,7 @@ use crate::plugins::registry;
 const SUFFIX: &str = ".jsonl.gz";
 
 #[derive(Debug, clap::Args)]
-pub struct ConformanceArgs {
+pub(crate) struct ConformanceArgs {
     /// A folder with recorded decisions, such as tests/conformance.
     folder: PathBuf,
     /// Compare only this topic.
@@ -40,7 +40,7 @@ struct DecisionFile {
     bytes: u64,
 }
 
-pub fn run(args: &ConformanceArgs) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &ConformanceArgs) -> anyhow::Result<ExitCode> {
     let recordings = recordings(&args.folder, args.topic.as_deref())?;
     let framework = parity_framework()?;
     let bytes = recordings.iter().map(|recording| recording.bytes).sum();

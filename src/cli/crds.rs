@@ -11,7 +11,7 @@ pub(super) const CRDS: [&str; 3] = [
     include_str!("../../deploy/chart/crds/moves.yaml"),
 ];
 
-pub fn run() -> anyhow::Result<ExitCode> {
+pub(crate) fn run() -> anyhow::Result<ExitCode> {
     print(&CRDS.join("---\n"))?;
     Ok(ExitCode::SUCCESS)
 }

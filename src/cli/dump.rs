@@ -12,7 +12,7 @@ use crate::api::decode::{DumpInfo, to_value};
 use crate::scheduler::recording::remove_unread;
 
 #[derive(Debug, clap::Args)]
-pub struct DumpArgs {
+pub(crate) struct DumpArgs {
     #[command(flatten)]
     cluster: ClusterArgs,
     /// The namespace to read if you may not list the pods of all. By default that of the context.
@@ -20,7 +20,7 @@ pub struct DumpArgs {
     namespace: Option<String>,
 }
 
-pub fn run(args: &DumpArgs) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &DumpArgs) -> anyhow::Result<ExitCode> {
     let mut cluster = args.cluster.read(args.namespace.as_deref(), true)?;
     args.cluster.ask(&mut cluster, args.namespace.as_deref(), Selection::default())?;
     progress::end();

@@ -20,7 +20,7 @@ use crate::plugins::registry;
 
 #[derive(Debug, clap::Args)]
 #[group(skip)]
-pub struct FaultsArgs {
+pub(crate) struct FaultsArgs {
     /// Simulate faults: `all`, `none`, or a list of names.
     #[arg(long, hide = true, conflicts_with = "input", requires = "seeds", value_name = "LIST")]
     pub faults: Option<FaultSet>,
@@ -174,7 +174,7 @@ impl Runner<'_> {
         let bar = progress::bar(seeds, "{bar:40} {pos}/{len} seeds, {eta} left {msg}");
         bar.set_message(bug.map(Bug::name).unwrap_or_default());
         let progress = |done| bar.set_position(done);
-        let (campaign, tallies) = campaign.run_in(self.mode, progress)?;
+        let (campaign, tallies) = campaign.run(self.mode, progress)?;
         bar.finish_and_clear();
         let Tallies { repair, phases, checks, idle_checks, broken_seeds } = tallies;
         let repair = self.mode.repair.then_some(repair);

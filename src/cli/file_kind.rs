@@ -27,7 +27,7 @@ pub(super) enum FileKind {
 
 impl FileKind {
     /// None for folders, archives and broken files, and for pipes, which cannot be read twice.
-    pub fn of(path: &Path) -> Option<Self> {
+    pub(crate) fn of(path: &Path) -> Option<Self> {
         let mut bytes = Vec::new();
         let file = path.is_file().then(|| File::open(path))?.ok()?;
         file.take(START_BYTES).read_to_end(&mut bytes).ok()?;
@@ -66,7 +66,7 @@ impl FileKind {
     }
 
     /// The flag that takes it. A recording has a command instead.
-    pub fn flag(self) -> Option<&'static str> {
+    pub(crate) fn flag(self) -> Option<&'static str> {
         match self {
             Self::Objects | Self::Policies | Self::Experiment => Some("snapshot"),
             Self::Configuration => Some("config"),
@@ -78,7 +78,7 @@ impl FileKind {
     }
 
     /// What it is and what takes it, for a file that stands in the wrong place.
-    pub fn description(self) -> &'static str {
+    pub(crate) fn description(self) -> &'static str {
         match self {
             Self::Objects => "a dump or a manifest, which --snapshot takes",
             Self::Policies => "a policy, which --snapshot takes",

@@ -19,7 +19,7 @@ use crate::report::{Fix, fixes_outline, fixes_text, zones_text};
 const SCHEMA: &str = "quorate.dev/fix/v2";
 
 #[derive(Debug, clap::Args)]
-pub struct FixArgs {
+pub(crate) struct FixArgs {
     /// The database, as NAME or NAMESPACE/NAME.
     #[arg(value_name = "DATABASE")]
     database: String,
@@ -52,7 +52,7 @@ struct CheckedFix<'a> {
     rejected: Option<String>,
 }
 
-pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
     let cluster = args.scope.read_for(Selection::named(&args.database))?;
     let invocation = args.scope.invocation_for(&cluster.objects);
     let folds_zones = args.scope.guesses_zones(&cluster.objects.gaps);
@@ -141,7 +141,7 @@ impl CheckedFix<'_> {
     fn ask(&mut self, scope: &ScopeArgs) -> anyhow::Result<()> {
         let change = self.finding.remedy.change.as_ref();
         let Some(change) = change.filter(|_| scope.is_live()) else { return Ok(()) };
-        let tried = crate::kubernetes::try_change_on(scope.cluster.connection()?, change)?;
+        let tried = crate::kubernetes::try_change(scope.cluster.connection()?, change)?;
         self.patch = tried.patch;
         self.accepted = Some(tried.rejected.is_none());
         self.rejected = tried.rejected;

@@ -61,20 +61,3 @@ pub(super) enum SimulationFormat {
     /// A row for each strategy and seed.
     Csv,
 }
-
-/// The formats of earlier releases. Other crates can match on all variants, so it cannot grow.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum Output {
-    #[default]
-    Text,
-    Json,
-}
-
-/// The same as [`Output`], for commands that have a page.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum PageOutput {
-    #[default]
-    Text,
-    Json,
-    Html,
-}

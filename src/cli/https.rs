@@ -6,7 +6,7 @@ use crate::kubernetes::{CertificateFiles, Https};
 
 #[derive(Debug, Default, clap::Args)]
 #[command(next_help_heading = "HTTPS")]
-pub struct HttpsFlags {
+pub(crate) struct HttpsFlags {
     /// The port of /livez, /readyz and /metrics over HTTPS. /metrics needs a token of the cluster,
     /// and the permission to get this path. By default there is none.
     #[arg(long, value_name = "PORT")]
@@ -22,7 +22,7 @@ pub struct HttpsFlags {
 
 impl HttpsFlags {
     /// The settings of the endpoints; none if they are off.
-    pub fn read(self) -> Option<Https> {
+    pub(crate) fn read(self) -> Option<Https> {
         let port = self.secure_port.filter(|port| *port != 0)?;
         let files = self.tls_cert_file.zip(self.tls_private_key_file);
         let files = files.map(|(certificate, key)| CertificateFiles { certificate, key });

@@ -2,13 +2,13 @@
 
 use clap::builder::BoolishValueParser;
 
-use crate::config::{EffectiveElection, GoDuration, LeaderElection};
+use crate::config::{EffectiveElection, LeaderElection};
 use crate::kubernetes::Candidacy;
-use crate::model::Str;
+use crate::model::{GoDuration, Str};
 
 #[derive(Debug, Default, clap::Args)]
 #[command(next_help_heading = "Leader election (overrides the configuration file)")]
-pub struct LeaderFlags {
+pub(crate) struct LeaderFlags {
     /// Hold a lease while scheduling, so that only one replica schedules [default: true].
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true,
         default_missing_value = "true", value_parser = BoolishValueParser::new())]
@@ -39,7 +39,7 @@ pub struct LeaderFlags {
 
 impl LeaderFlags {
     /// Replaces the values of the file by those of the flags.
-    pub fn apply(self, election: &mut LeaderElection) {
+    pub(crate) fn apply(self, election: &mut LeaderElection) {
         let keep = |flag: Option<GoDuration>, field: &mut Option<GoDuration>| {
             *field = flag.or(*field);
         };
@@ -61,7 +61,7 @@ impl LeaderFlags {
 }
 
 /// The settings that the daemon needs.
-pub fn candidacy(election: &EffectiveElection, own_namespace: Option<Str>) -> Candidacy {
+pub(crate) fn candidacy(election: &EffectiveElection, own_namespace: Option<Str>) -> Candidacy {
     Candidacy {
         namespace: election.namespace.clone(),
         own_namespace: own_namespace.filter(|own| *own != election.namespace),
@@ -72,7 +72,7 @@ pub fn candidacy(election: &EffectiveElection, own_namespace: Option<Str>) -> Ca
     }
 }
 
-pub fn duration(text: &str) -> Result<GoDuration, String> {
+pub(crate) fn duration(text: &str) -> Result<GoDuration, String> {
     GoDuration::parse(text).ok_or_else(|| "expected a duration such as 15s, 1m30s or 7d".to_owned())
 }
 

@@ -59,13 +59,12 @@ use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use comfy_table::Table;
 
 use self::format::{Format, PageFormat, SimulationFormat};
-pub use self::format::{Output, PageOutput};
 pub use self::program::main;
 use crate::framework::Registry;
 use crate::report::table;
 
 /// Exit code if the command found a problem or a difference.
-pub const FOUND: u8 = 1;
+pub(crate) const FOUND: u8 = 1;
 /// Exit code for invalid input.
 pub const BAD_INPUT: u8 = 2;
 
@@ -148,7 +147,7 @@ enum Command {
 
 impl Cli {
     /// Reads the arguments of this process. Help and errors name the program as the user calls it.
-    pub fn read() -> Self {
+    pub(crate) fn read() -> Self {
         let command = Self::command().bin_name(terminal::program());
         let overview = help::overview(&command, &terminal::program());
         let command = command.override_help(overview);
@@ -159,13 +158,8 @@ impl Cli {
         cli.unwrap_or_else(|error| error.exit())
     }
 
-    /// Runs the command with the built-in plugins.
-    pub fn run(self) -> anyhow::Result<ExitCode> {
-        self.run_with(&crate::plugins::registry())
-    }
-
     /// Commands that only apply the rules of kube-scheduler do not use the registry.
-    fn run_with(self, registry: &Registry) -> anyhow::Result<ExitCode> {
+    pub fn run(self, registry: &Registry) -> anyhow::Result<ExitCode> {
         let mut names = BTreeSet::new();
         if let Some(plugin) = registry.iter().find(|plugin| !names.insert(plugin.name)) {
             anyhow::bail!("two plugins have the name {}", plugin.name);
@@ -285,7 +279,7 @@ mod tests {
         let registry = crate::plugins::registry();
         let twice = registry.clone().with(*registry.find("NodePorts").unwrap());
 
-        let error = Cli::parse_from(["quorate", "crds"]).run_with(&twice).unwrap_err();
+        let error = Cli::parse_from(["quorate", "crds"]).run(&twice).unwrap_err();
         assert_eq!(error.to_string(), "two plugins have the name NodePorts");
     }
 

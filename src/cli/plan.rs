@@ -9,7 +9,7 @@ use super::planning::{PlanArgs, ask};
 use super::terminal::screen;
 use super::{FOUND, PageFormat, print, print_json, print_yaml, progress};
 use crate::analysis::extenders::forget_managed_resources;
-use crate::analysis::plan::{Plan, PlanQuestion, plan_and_moves};
+use crate::analysis::plan::{Plan, PlanQuestion, plan};
 use crate::framework::Registry;
 use crate::groups::Catalogue;
 use crate::placement::map::Map;
@@ -18,7 +18,7 @@ use crate::report::page::{HtmlPage, Placement};
 use crate::report::{PlanCall, PlanText};
 use crate::snapshot::{Extenders, Snapshot, View};
 
-pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, forbidden, .. } = args.scope.read_for(args.selection())?;
     require_nodes(&forbidden, &objects.gaps)?;
     let configuration = checked_configuration(args.config.as_ref(), registry)?;
@@ -49,7 +49,7 @@ pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let code = ask(args, registry, &presets, &today, &objects.pods, |question| {
         progress::phase("Planning moves");
         #[cfg_attr(not(feature = "kubernetes"), expect(unused_variables))]
-        let (mut plan, moves) = plan_and_moves(question, &mut copy, args.spread_primaries);
+        let (mut plan, moves) = plan(question, &mut copy, args.spread_primaries);
         if objects.gaps.has_example_nodes {
             plan.drop_commands();
         }
@@ -103,7 +103,7 @@ fn show(
     match args.output {
         PageFormat::Json => print_json(plan),
         PageFormat::Yaml => print_yaml(plan),
-        PageFormat::Text if args.commands => print(&text.text_with(&health)),
+        PageFormat::Text if args.commands => print(&text.text(&health)),
         PageFormat::Text => print(&text.outline(&health, &call)),
         PageFormat::Html => {
             let source = args.scope.cluster.source();

@@ -6,16 +6,17 @@ use super::PageFormat;
 use super::cluster::ScopeArgs;
 use super::config_file::{ConfigFile, settings_of};
 use super::selection::{Selection, SelectorArgs};
-use crate::analysis::plan::{PlanQuestion, Schedulers};
+use crate::analysis::plan::PlanQuestion;
 use crate::api::Pod;
 use crate::framework::{Framework, Registry};
 use crate::groups::Preset;
+use crate::moves::Schedulers;
 use crate::scheduler::topology;
 use crate::sim::placer::Placer;
 use crate::snapshot::Snapshot;
 
 #[derive(Debug, clap::Args)]
-pub struct PlanArgs {
+pub(crate) struct PlanArgs {
     /// Move only members of this database, given as NAME or NAMESPACE/NAME.
     database: Option<String>,
     #[command(flatten)]

@@ -20,7 +20,7 @@ use crate::placement::ZONE;
 
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
-pub struct PresetsArgs {
+pub(crate) struct PresetsArgs {
     #[command(subcommand)]
     command: Option<PresetsCommand>,
     /// The format of the output.
@@ -94,7 +94,7 @@ struct ListedPreset<'a> {
     custom_resource: Option<&'a DeclaringResource>,
 }
 
-pub fn run(args: &PresetsArgs) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &PresetsArgs) -> anyhow::Result<ExitCode> {
     let loaded = super::preset_files::presets();
     let presets = loaded.all()?;
     let listed = || presets.iter().map(ListedPreset::of).collect::<Vec<_>>();

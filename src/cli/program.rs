@@ -19,7 +19,7 @@ use crate::framework::Registry;
 /// }
 /// ```
 pub fn main(registry: Registry) -> ExitCode {
-    Cli::read().run_with(&registry).unwrap_or_else(|error| refuse(&error).into())
+    Cli::read().run(&registry).unwrap_or_else(|error| refuse(&error).into())
 }
 
 /// Prints an error, and returns the exit code for it.

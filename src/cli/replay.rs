@@ -16,7 +16,7 @@ use crate::scheduler::recording::{self, Reader, Replay};
 const SCHEMA: &str = "quorate.dev/replay/v1";
 
 #[derive(Debug, clap::Args)]
-pub struct ReplayArgs {
+pub(crate) struct ReplayArgs {
     /// The file that `quorate run --record FILE` has written.
     file: PathBuf,
     /// The format of the output.
@@ -34,7 +34,7 @@ struct ReplayReport {
     replay: Replay,
 }
 
-pub fn run(args: &ReplayArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &ReplayArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     progress::phase("Repeating the decisions");
     let file = args.file.display().to_string();
     let report = replay(args, registry).context(file)?;

@@ -16,13 +16,13 @@ use super::repair::{RepairFlags, namespace};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, DEFAULT_HOLD_PRIORITY_CLASS};
 use crate::config::{
-    self, ConfigError, EffectiveConfiguration, EffectiveProfile, GoDuration, SchedulerConfiguration,
+    self, ConfigError, EffectiveConfiguration, EffectiveProfile, SchedulerConfiguration,
 };
 use crate::framework::Registry;
 use crate::kubernetes::{
     self, Connection, DaemonError, Options, RecordingOptions, check_extenders,
 };
-use crate::model::Str;
+use crate::model::{GoDuration, Str};
 use crate::scheduler::recording::RecordingHeader;
 use crate::scheduler::{HoldSettings, PAUSE_IMAGE, PlaceholderSettings, Setup, topology};
 use crate::telemetry::{self, LogFormat};
@@ -33,7 +33,7 @@ const HTTP_PORT: u16 = 10261;
 const AUDIT_INTERVAL_MIN: GoDuration = GoDuration::from_secs(1);
 
 #[derive(Debug, clap::Args)]
-pub struct RunArgs {
+pub(crate) struct RunArgs {
     /// The kubeconfig file. By default the one in KUBECONFIG, or else the ServiceAccount of the
     /// pod.
     #[arg(long, value_name = "FILE")]
@@ -100,7 +100,7 @@ pub struct RunArgs {
     leader: LeaderFlags,
 }
 
-pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     telemetry::start(args.log_format, args.log_level.as_deref()).context("--log-level")?;
     let file = args.config.as_ref().map(|path| path.display().to_string());
     let text = args.config.map(|file| File::open(file).and_then(config::read)).transpose();
@@ -134,7 +134,7 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         Setup { seed: args.seed, start: jiff::Timestamp::now(), holds, repair, own_pods }
             .scheduler(&configuration, registry)?
             .with_reasons(topology(&configuration)?);
-    let connection = Connection::of_daemon(args.kubeconfig.clone(), args.context)?;
+    let connection = Connection::of_daemon(args.kubeconfig, args.context)?;
     announce(&configuration, &connection, args.shadow.is_some());
     if let Some(settings) = scheduler.repair_settings() {
         tracing::info!(dryRun = settings.dry_run, "Repair is on.");
@@ -144,7 +144,6 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let http_port = if https.is_some() { 0 } else { HTTP_PORT };
     let election = configuration.leader_election.as_ref();
     let options = Options {
-        kubeconfig: args.kubeconfig,
         http_port: args.http_port.unwrap_or(http_port),
         https,
         audit_every: args.cache_audit_interval.get().filter(|every| !every.is_zero()),
@@ -155,7 +154,7 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     };
     let first_name = names(&configuration).into_iter().next().unwrap_or_default();
     let extension = args.extension.settings(first_name);
-    match kubernetes::run_extended(scheduler, connection, options, extension) {
+    match kubernetes::run(scheduler, connection, options, extension) {
         Ok(decisions_hash) => {
             tracing::info!(decisionsHash = decisions_hash, "Stopped.");
             Ok(ExitCode::SUCCESS)

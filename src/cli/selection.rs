@@ -11,7 +11,7 @@ use crate::placement::{FailureDomains, Topology};
 use crate::snapshot::{AbsentMembers, Snapshot};
 
 #[derive(Debug, clap::Args)]
-pub struct SelectorArgs {
+pub(crate) struct SelectorArgs {
     /// Only the databases that have a pod with these labels, such as app=orders,tier!=test.
     #[arg(long, short = 'l', value_name = "SELECTOR", value_parser = selector)]
     selector: Option<Selector>,

@@ -37,7 +37,7 @@ use crate::sim::timeline::{FILE_NAME, Options, Scenario};
 #[command(mut_arg("demo", |flag| flag.help(
     "Let Quorate and the rules of kube-scheduler place the databases of the demo cluster anew"
 )))]
-pub struct SimulateArgs {
+pub(crate) struct SimulateArgs {
     #[command(flatten)]
     source: InputArgs,
     /// Place the databases of a dump anew, with empty volumes. All other pods stay.
@@ -99,7 +99,7 @@ enum FailOn {
     Unknown,
 }
 
-pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     if args.faults.faults.is_some() {
         return faults::run(&args.faults, args.seeds.clone(), args.output_with("--faults")?);
     }

@@ -13,7 +13,7 @@ const SIMILARITY_MIN: f64 = 0.7;
 
 /// The end of the error: `: try shop/queue`. The names have the form NAMESPACE/NAME. Those that
 /// contain the typed text come first, then the most similar one, then all of the same namespace.
-pub fn suggestion(typed: &str, names: impl IntoIterator<Item = String>) -> String {
+pub(crate) fn suggestion(typed: &str, names: impl IntoIterator<Item = String>) -> String {
     let names: BTreeSet<String> = names.into_iter().collect();
     let mut found: Vec<&String> = names.iter().filter(|name| name.contains(typed)).collect();
     if found.is_empty() {

@@ -17,7 +17,7 @@ const IN_IMAGE: &str = "/quorate";
 const COLUMNS_MIN: usize = 60;
 
 /// Standard output. Only a terminal gets colours, and none if NO_COLOR is set.
-pub fn screen() -> Screen {
+pub(crate) fn screen() -> Screen {
     if !stdout().is_terminal() {
         return Screen::default();
     }
@@ -31,12 +31,12 @@ pub fn screen() -> Screen {
 }
 
 /// How to call the program again, with these flags for the cluster.
-pub fn invocation(cluster: Vec<String>) -> Invocation {
+pub(crate) fn invocation(cluster: Vec<String>) -> Invocation {
     Invocation::new(program(), cluster.into_iter().chain(super::preset_files::flags()).collect())
 }
 
 /// The program as the user has typed it.
-pub fn program() -> String {
+pub(crate) fn program() -> String {
     typed_as(env::args().next().unwrap_or_default())
 }
 

@@ -11,7 +11,7 @@ const SCHEMA: &str = "quorate.dev/version/v1";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 #[derive(Debug, clap::Args)]
-pub struct VersionArgs {
+pub(crate) struct VersionArgs {
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
     output: Format,
@@ -20,7 +20,7 @@ pub struct VersionArgs {
     _client: bool,
 }
 
-pub fn run(args: &VersionArgs) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &VersionArgs) -> anyhow::Result<ExitCode> {
     let report = json!({"schema": SCHEMA, "version": VERSION});
     match args.output {
         Format::Text => print(&format!("quorate {VERSION}\n"))?,

@@ -16,12 +16,13 @@ use super::config_file::{ConfigFile, settings_of};
 use super::selection::{node_name, selector};
 use super::terminal::screen;
 use super::{FOUND, Format, preset_files};
-use crate::analysis::audit::{DrainReport, drain_with};
+use crate::analysis::audit::drain;
+use crate::analysis::drain::DrainReport;
 use crate::analysis::extenders::forget_managed_resources;
 use crate::api::Node;
 use crate::framework::Registry;
 use crate::model::{NodeNames, Selector, Str};
-use crate::report::drain_text_for;
+use crate::report::drain_text;
 use crate::sim::simulation::Simulation;
 use crate::snapshot::Snapshot;
 
@@ -30,7 +31,7 @@ const DRAIN_SCHEMA: &str = "quorate.dev/drain/v1";
 const VARIED_PODS_MAX: usize = 500;
 
 #[derive(Debug, clap::Args)]
-pub struct WhatIfArgs {
+pub(crate) struct WhatIfArgs {
     #[command(subcommand)]
     event: WhatIfCommand,
 }
@@ -93,7 +94,7 @@ struct Versioned<'a, T> {
     report: &'a T,
 }
 
-pub fn run(args: &WhatIfArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &WhatIfArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     match &args.event {
         WhatIfCommand::Lose(args) => lose::run(args, registry),
         WhatIfCommand::Add(args) => add::run(args, registry),
@@ -143,9 +144,9 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
 
     let report = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
         let quorate = args.scope.profile(args.config.as_ref(), question.view)?;
-        Ok(drain_with(question, Some(&quorate), &nodes, copy)?)
+        Ok(drain(question, Some(&quorate), &nodes, copy)?)
     })?;
-    let text = || drain_text_for(&report, caveat, args.verbose, &call, &screen());
+    let text = || drain_text(&report, caveat, args.verbose, &call, &screen());
     args.output.print(&Versioned { schema: DRAIN_SCHEMA, report: &report }, text)?;
     let fails = args.fail_on.iter().any(|gate| gate.fails(&report));
     Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })

@@ -16,14 +16,14 @@ use crate::analysis::audit::{Finding, without_primary};
 use crate::analysis::controllers::awaits_removal;
 use crate::analysis::explain::{
     ClusterCopy, ExplainQuestion, Explanation, MissingPods, StoppedDatabase, added_in_outage,
-    down_reason, explain_with_copy, refusal,
+    down_reason, explain, refusal,
 };
+use crate::api::creation::admit;
 use crate::api::{self, DEFAULT_SCHEDULER, Objects};
 use crate::config::{EffectiveConfiguration, EffectiveProfile};
 use crate::framework::{Framework, Registry};
 use crate::groups::{Preset, predecessors};
 use crate::model::{PodKey, Str};
-use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods_within_limits;
 use crate::placement::map::Map;
 use crate::placement::{
@@ -41,7 +41,7 @@ use crate::steps::connect;
 const SCHEMA: &str = "quorate.dev/why/v1";
 
 #[derive(Debug, clap::Args)]
-pub struct WhyArgs {
+pub(crate) struct WhyArgs {
     /// The pod, as NAME or NAMESPACE/NAME. It can be pending or running, or a pod that its
     /// controller has not created yet. The name of a database stands for its pods that wait or are
     /// down. By default, those of all databases.
@@ -96,7 +96,7 @@ struct WaitingReport<'a> {
     down: Vec<&'a Explanation>,
 }
 
-pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, has_volumes, forbidden, rendered, .. } =
         args.scope.read_with_events()?;
     // The pods of manifests were placed without their new claims, so these are no cause.
@@ -164,7 +164,7 @@ fn answer(
         return args.output.print(&report, || {
             let map = Map::of(&view, &domains, namespace);
             let detail = Detail { report: &report, map: &map, is_verbose: args.verbose };
-            detail.text_for(&MapHealth::of(&view, &groups), call, &screen())
+            detail.text(&MapHealth::of(&view, &groups), call, &screen())
                 + &origins(args, pod, &report, call)
         });
     }
@@ -383,7 +383,7 @@ impl<'a> SchedulerProfiles<'a> {
         };
         let domains = FailureDomains::of(question.view, &topology(&self.quorate)?);
         let warning = unknown_required_level(&PodInfo::of_object(&pod), question.view, &domains);
-        let mut report = explain_with_copy(&question, &cluster.copy)?;
+        let mut report = explain(&question, &cluster.copy)?;
         report.warning = warning.or(report.warning);
         Ok(report)
     }

@@ -16,7 +16,10 @@ pub(super) fn parse_yaml(text: &str) -> Result<Value, ConfigError> {
 }
 
 /// Decodes `value`, which is at `path`, and rejects fields that `T` does not have.
-pub fn decode<T: DeserializeOwned>(value: &Value, path: &FieldPath) -> Result<T, ConfigError> {
+pub(crate) fn decode<T: DeserializeOwned>(
+    value: &Value,
+    path: &FieldPath,
+) -> Result<T, ConfigError> {
     T::deserialize(ValueAtPath { value, path: path.clone() })
         .map_err(|fault| fault.into_error(path))
 }

@@ -1,17 +1,17 @@
 //! The default values of a configuration.
 
-use super::GoDuration;
 use super::types::{Base, ClientConnection, LeaderElection, Profile, SchedulerConfiguration};
 use crate::api::DEFAULT_SCHEDULER;
+use crate::model::GoDuration;
 
 /// The API version and kind of Quorate.
-pub const API_VERSION: &str = "quorate.dev/v1alpha1";
-pub const KIND: &str = "SchedulerConfiguration";
+pub(crate) const API_VERSION: &str = "quorate.dev/v1alpha1";
+pub(crate) const KIND: &str = "SchedulerConfiguration";
 /// The API version and kind of kube-scheduler.
-pub const UPSTREAM_API_VERSION: &str = "kubescheduler.config.k8s.io/v1";
-pub const UPSTREAM_KIND: &str = "KubeSchedulerConfiguration";
+pub(crate) const UPSTREAM_API_VERSION: &str = "kubescheduler.config.k8s.io/v1";
+pub(crate) const UPSTREAM_KIND: &str = "KubeSchedulerConfiguration";
 /// The `spec.schedulerName` of the shipped profile.
-pub const SCHEDULER_NAME: &str = "quorate";
+pub(crate) const SCHEDULER_NAME: &str = "quorate";
 
 /// The name of the Lease, also for files of kube-scheduler, because kube-scheduler has its own
 /// Lease.

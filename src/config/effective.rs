@@ -12,9 +12,9 @@ use super::merge::Merged;
 use super::types::{Base, LeaderElection, Plugin, PluginConfig, Profile, SchedulerConfiguration};
 use super::{
     ConfigError, EffectiveConfiguration, EffectiveElection, EffectiveProfile, Extender, FieldPath,
-    GoDuration, PluginPoints, extenders, notices, validation,
+    PluginPoints, extenders, notices, validation,
 };
-use crate::model::Str;
+use crate::model::{GoDuration, Str};
 
 /// The configuration for a scheduler that has the plugins of `catalog`.
 pub fn resolve(

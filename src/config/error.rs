@@ -42,7 +42,7 @@ pub enum ConfigError {
 
 impl ConfigError {
     /// `value` at `path` is not what was expected.
-    pub fn invalid(path: FieldPath, value: &impl Serialize, expected: &str) -> ConfigError {
+    pub(crate) fn invalid(path: FieldPath, value: &impl Serialize, expected: &str) -> ConfigError {
         ConfigError::Invalid { path, value: shown(value), expected: expected.to_owned() }
     }
 

@@ -9,8 +9,8 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::validation::{require, require_first};
-use super::{ConfigError, FieldPath, GoDuration, decode};
-use crate::model::{ManualPage, Str, is_extended_resource_name};
+use super::{ConfigError, FieldPath, decode};
+use crate::model::{GoDuration, ManualPage, Str, is_extended_resource_name};
 
 /// Where commands send a user who needs an extender.
 pub(crate) const GUIDE: ManualPage = ManualPage("docs/reference/extenders.md");

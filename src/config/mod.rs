@@ -25,26 +25,22 @@ use std::io::{self, Read};
 
 use serde_json::Value;
 
-pub use crate::model::GoDuration;
-pub use decode::decode;
-pub use defaults::{API_VERSION, KIND, SCHEDULER_NAME, UPSTREAM_API_VERSION, UPSTREAM_KIND};
+pub(crate) use decode::decode;
+pub(crate) use defaults::{KIND, SCHEDULER_NAME, UPSTREAM_API_VERSION, UPSTREAM_KIND};
 pub use effective::resolve;
-pub use error::ConfigError;
-pub use extenders::Extender;
-pub use path::FieldPath;
-pub use profile::{
-    EffectiveConfiguration, EffectiveElection, EffectiveProfile, PluginPoints, Point,
-};
-pub use types::{
-    Base, ClientConnection, LeaderElection, Plugin, PluginConfig, PluginSet, Plugins, Profile,
-    SchedulerConfiguration,
-};
+pub(crate) use error::ConfigError;
+pub(crate) use extenders::Extender;
+pub(crate) use path::FieldPath;
+pub use profile::{EffectiveConfiguration, EffectiveProfile, Point};
+pub(crate) use profile::{EffectiveElection, PluginPoints};
+pub use types::Base;
+pub(crate) use types::{LeaderElection, Profile, SchedulerConfiguration};
 
 /// The maximum size of a ConfigMap.
-pub const TEXT_BYTES_MAX: usize = 1 << 20;
+pub(crate) const TEXT_BYTES_MAX: usize = 1 << 20;
 
 /// Reads the text of a file, or of the configuration in a ConfigMap. Stops when it is too long.
-pub fn read(source: impl Read) -> io::Result<String> {
+pub(crate) fn read(source: impl Read) -> io::Result<String> {
     // In UTF-16, a text takes up to twice as many bytes.
     let mut bytes = Vec::new();
     source.take(2 * TEXT_BYTES_MAX as u64 + 2).read_to_end(&mut bytes)?;
@@ -75,7 +71,7 @@ pub(crate) fn in_config_map(document: &Value) -> Vec<&str> {
 }
 
 /// Reads a configuration file, YAML or JSON.
-pub fn parse(text: &str) -> Result<SchedulerConfiguration, ConfigError> {
+pub(crate) fn parse(text: &str) -> Result<SchedulerConfiguration, ConfigError> {
     if text.len() > TEXT_BYTES_MAX {
         return Err(ConfigError::TooLong);
     }

@@ -10,18 +10,18 @@ pub struct FieldPath(String);
 
 impl FieldPath {
     /// The whole document.
-    pub fn root() -> FieldPath {
+    pub(crate) fn root() -> FieldPath {
         FieldPath::default()
     }
 
     /// The field `name` of this value.
-    pub fn field(&self, name: &str) -> FieldPath {
+    pub(crate) fn field(&self, name: &str) -> FieldPath {
         let name = plain(name);
         if self.0.is_empty() { FieldPath(name) } else { FieldPath(format!("{}.{name}", self.0)) }
     }
 
     /// The element `index` of this list.
-    pub fn index(&self, index: usize) -> FieldPath {
+    pub(crate) fn index(&self, index: usize) -> FieldPath {
         FieldPath(format!("{}[{index}]", self.0))
     }
 }

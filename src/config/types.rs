@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::GoDuration;
+use crate::model::GoDuration;
 
 /// The configuration of a scheduler: `SchedulerConfiguration` of `quorate.dev/v1alpha1`, or
 /// `KubeSchedulerConfiguration` of `kubescheduler.config.k8s.io/v1`.

@@ -8,7 +8,7 @@ use crate::sim::volumes::Order;
 
 /// An action of somebody other than Quorate, or a fault that occurs at a planned time.
 #[derive(Clone, Debug)]
-pub enum Act {
+pub(crate) enum Act {
     Create(Box<api::Pod>),
     /// Deletes a pod gracefully: a pod on a node takes some time to terminate.
     Delete(PodKey),
@@ -64,7 +64,7 @@ pub enum Act {
 
 /// An action that occurs only in a run whose cluster has databases and other workloads.
 #[derive(Clone, Debug)]
-pub enum ControllerAct {
+pub(crate) enum ControllerAct {
     /// A user creates the database at this position of the plan.
     CreateDatabase(usize),
     /// The workload with this name and its PodDisruptionBudget are reconciled.

@@ -22,7 +22,7 @@ use crate::framework::ProfileError;
 use crate::planted::{Bug, plant};
 
 /// The version of the report's JSON format.
-pub const SCHEMA: &str = "quorate.dev/simulate-faults/v1";
+pub(crate) const SCHEMA: &str = "quorate.dev/simulate-faults/v1";
 /// One of this many seeds is run twice, to check that the result depends only on the seed.
 const TWICE_EVERY: u64 = 100;
 /// The most violations that are shrunk and described in the report. The others are only listed.
@@ -30,7 +30,7 @@ const TOLD_MAX: usize = 3;
 
 /// The settings of a simulation over a range of seeds.
 #[derive(Clone)]
-pub struct Campaign<'a> {
+pub(crate) struct Campaign<'a> {
     pub setup: Setup<'a>,
     pub faults: FaultSet,
     pub seeds: Range<u64>,
@@ -42,7 +42,7 @@ pub struct Campaign<'a> {
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct CampaignReport {
+pub(crate) struct CampaignReport {
     pub schema: &'static str,
     pub seeds: Seeds,
     pub faults: String,
@@ -64,7 +64,7 @@ pub struct CampaignReport {
 }
 
 #[derive(Clone, Copy, Debug, Serialize)]
-pub struct Seeds {
+pub(crate) struct Seeds {
     pub from: u64,
     /// The end of the range of seeds, exclusive.
     pub to: u64,
@@ -73,7 +73,7 @@ pub struct Seeds {
 /// A seed that breaks a promise.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Violation {
+pub(crate) struct Violation {
     pub seed: u64,
     pub invariant: &'static str,
     pub text: String,
@@ -115,12 +115,7 @@ pub(crate) struct BrokenSeed {
 
 impl Campaign<'_> {
     /// Runs all seeds. Calls `progress` with the number of finished seeds.
-    pub fn run(&self, progress: impl Fn(u64) + Sync) -> Result<CampaignReport, ProfileError> {
-        Ok(self.run_in(CampaignMode { repair: false, shrink: true }, progress)?.0)
-    }
-
-    /// Like `run`, but in the given mode, and with more counts.
-    pub(crate) fn run_in(
+    pub(crate) fn run(
         &self,
         mode: CampaignMode,
         progress: impl Fn(u64) + Sync,

@@ -64,7 +64,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use self::delays::BindingDelays;
-pub use self::easy_repairs::unfinished_repair;
+pub(crate) use self::easy_repairs::unfinished_repair;
 use self::holds::PreemptionRecord;
 use self::own_pods::OwnPodRecord;
 use self::repair::RepairRecord;
@@ -94,7 +94,7 @@ const PATIENCE_DEFAULT: Duration = Duration::from_secs(1);
 
 /// A promise that was broken.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Broken {
+pub(crate) struct Broken {
     pub invariant: &'static str,
     pub text: String,
     /// The names of the objects involved. The report shows the lines of the trace
@@ -104,7 +104,7 @@ pub struct Broken {
 
 /// Observes the calls and writes of a run, and records the first broken promise.
 #[derive(Debug, Default)]
-pub struct Checker {
+pub(crate) struct Checker {
     pub mirrors: BTreeMap<usize, Mirror>,
     pub delays: BindingDelays,
     pub repair: RepairRecord,
@@ -149,7 +149,7 @@ struct LeaseKnowledge {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PostId(usize);
+pub(crate) struct PostId(usize);
 
 /// A binding that a process has decided to send.
 #[derive(Debug)]
@@ -174,7 +174,7 @@ struct Post {
 
 /// A call that a process has decided on or is sending.
 #[derive(Clone, Copy)]
-pub struct Wanted<'a> {
+pub(crate) struct Wanted<'a> {
     pub process: usize,
     pub effect: &'a Effect,
     /// The current time on the clock of the process.
@@ -183,7 +183,7 @@ pub struct Wanted<'a> {
 
 impl Checker {
     /// Resets the records of a process that starts or restarts with no state.
-    pub fn started(&mut self, process: usize) {
+    pub(crate) fn started(&mut self, process: usize) {
         self.mirrors.insert(process, Mirror::default());
         self.latest.retain(|(other, _), _| *other != process);
         self.expected.retain(|(other, _), _| *other != process);
@@ -204,7 +204,7 @@ impl Checker {
 
     /// Checks a call that the scheduler has just decided on. If the call is a binding, its pod
     /// takes room on the node from now on.
-    pub fn wants(&mut self, sent: Wanted<'_>, history: &History) {
+    pub(crate) fn wants(&mut self, sent: Wanted<'_>, history: &History) {
         let (uid, key) = match &sent.effect.op {
             Op::Bind { pod, uid, .. } => (uid.clone(), pod),
             Op::Nominate { pod, .. } | Op::DeletePod { pod, .. } if is_hold(pod) => return,
@@ -253,7 +253,7 @@ impl Checker {
 
     /// S6: checks that a call is sent before its deadline and, unless it only reads a pod, while
     /// its process holds the lease. Returns the id of the binding, if the call is one.
-    pub fn leaves(&mut self, sent: Wanted<'_>) -> Option<PostId> {
+    pub(crate) fn leaves(&mut self, sent: Wanted<'_>) -> Option<PostId> {
         self.checks.count("S6 deadline");
         self.checks.count_if("S6 lease", self.candidates.contains_key(&sent.process));
         if sent.now > sent.effect.not_after {
@@ -276,7 +276,7 @@ impl Checker {
     }
 
     /// Records that a process sends a call about the lease.
-    pub fn stands(&mut self, process: usize, call: &lease::LeaseCall, now: Instant) {
+    pub(crate) fn stands(&mut self, process: usize, call: &lease::LeaseCall, now: Instant) {
         let candidate = self.candidates.entry(process).or_default();
         if call.request != lease::LeaseRequest::Get {
             candidate.write = Some((call.number, now));
@@ -284,7 +284,7 @@ impl Checker {
     }
 
     /// Records the answer to a call about the lease. A successful write counts as a renewal.
-    pub fn elected(&mut self, process: usize, number: u64, answer: &lease::LeaseAnswer) {
+    pub(crate) fn elected(&mut self, process: usize, number: u64, answer: &lease::LeaseAnswer) {
         let Some(candidate) = self.candidates.get_mut(&process) else { return };
         if let (Some((write, sent)), lease::LeaseAnswer::Found(_)) = (candidate.write, answer)
             && write == number
@@ -294,14 +294,14 @@ impl Checker {
     }
 
     /// Records that a decided call will never be sent.
-    pub fn stays(&mut self, process: usize, id: EffectId) {
+    pub(crate) fn stays(&mut self, process: usize, id: EffectId) {
         let post = self.wanted.remove(&(process, id));
         self.arrived(post, false);
     }
 
     /// Records that one copy of a binding has arrived or is lost. `landed` says whether that copy
     /// bound the pod. `post` is None for a call that is not a binding, and then nothing happens.
-    pub fn arrived(&mut self, post: Option<PostId>, landed: bool) {
+    pub(crate) fn arrived(&mut self, post: Option<PostId>, landed: bool) {
         if let Some(post) = post.and_then(|PostId(at)| self.posts.get_mut(at)) {
             post.copies = post.copies.saturating_sub(1);
             post.landed |= landed;
@@ -309,21 +309,21 @@ impl Checker {
     }
 
     /// Records that the API server refuses all copies of a binding, so none can succeed any more.
-    pub fn denied(&mut self, post: Option<PostId>) {
+    pub(crate) fn denied(&mut self, post: Option<PostId>) {
         if let Some(post) = post.and_then(|PostId(at)| self.posts.get_mut(at)) {
             post.copies = 0;
         }
     }
 
     /// Records that one more copy of a binding is in flight.
-    pub fn copied(&mut self, post: Option<PostId>) {
+    pub(crate) fn copied(&mut self, post: Option<PostId>) {
         if let Some(post) = post.and_then(|PostId(at)| self.posts.get_mut(at)) {
             post.copies += 1;
         }
     }
 
     /// Records the answer to a binding, and the wait that a 429 response asks for.
-    pub fn answered(&mut self, process: usize, now: Instant, reply: &Reply) {
+    pub(crate) fn answered(&mut self, process: usize, now: Instant, reply: &Reply) {
         if reply.outcome != Outcome::Unknown {
             self.unanswered.remove(&(process, reply.id));
         }
@@ -336,12 +336,12 @@ impl Checker {
 
     /// When the wait of a process after a 429 response ends, on the clock of that process. Returns
     /// None if none of its bindings has got such a response.
-    pub fn patience_until(&self, process: usize) -> Option<Instant> {
+    pub(crate) fn patience_until(&self, process: usize) -> Option<Instant> {
         self.patience.get(&process).map(|(until, _)| *until)
     }
 
     /// Checks a write that the API server has stored. `post` is the binding that caused it, if any.
-    pub fn wrote(&mut self, write: &StoredWrite, post: Option<PostId>, history: &History) {
+    pub(crate) fn wrote(&mut self, write: &StoredWrite, post: Option<PostId>, history: &History) {
         self.note_repair(write);
         self.placements.note_write(write);
         self.check_hold(write);
@@ -374,7 +374,7 @@ impl Checker {
 
     /// S9: reports a violation if an audit has found the cache of a process to differ from
     /// the API server.
-    pub fn audited(&mut self, process: usize, results: &AuditResults) {
+    pub(crate) fn audited(&mut self, process: usize, results: &AuditResults) {
         let before = self.audits.insert(process, results.completed).unwrap_or(0);
         self.checks.count_if("S9", results.completed > before);
         if let Some((key, field)) = &results.last {
@@ -383,7 +383,7 @@ impl Checker {
         }
     }
 
-    pub fn report(&mut self, invariant: &'static str, text: String, about: &[&str]) {
+    pub(crate) fn report(&mut self, invariant: &'static str, text: String, about: &[&str]) {
         if self.broken.is_none() {
             let about = about.iter().map(|name| (*name).to_owned()).collect();
             self.broken = Some(Broken { invariant, text, about });

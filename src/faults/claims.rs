@@ -12,13 +12,13 @@ use crate::api;
 use crate::model::{PodKey, Str};
 
 const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
-pub const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
+pub(crate) const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 const STORAGE: &str = "storage";
 
 /// A view of claims, volumes and storage capacities: either the real state, or what a
 /// process knows.
 #[derive(Clone, Copy)]
-pub struct Stores<'a> {
+pub(crate) struct Stores<'a> {
     pub claims: &'a BTreeMap<PodKey, Arc<api::PersistentVolumeClaim>>,
     pub volumes: &'a BTreeMap<PodKey, Arc<api::PersistentVolume>>,
     pub capacities: &'a BTreeMap<PodKey, Arc<api::CsiStorageCapacity>>,
@@ -26,7 +26,7 @@ pub struct Stores<'a> {
 
 impl History {
     /// The real, current state of storage.
-    pub fn stores(&self) -> Stores<'_> {
+    pub(crate) fn stores(&self) -> Stores<'_> {
         let Self { claims, volumes, capacities, .. } = self;
         Stores { claims, volumes, capacities }
     }
@@ -35,7 +35,7 @@ impl History {
 impl Stores<'_> {
     /// Why the pod must not be bound to the node: a claim is missing, terminating or not bound, or
     /// the node does not reach its volume. Returns None if all claims are ready.
-    pub fn unready(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
+    pub(crate) fn unready(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
         names(pod).find_map(|key| match self.usable(&key) {
             Ok(claim) => self.unbound(claim, node),
             Err(reason) => Some(reason),
@@ -45,7 +45,7 @@ impl Stores<'_> {
     /// Like `unready`, but for the moment when the pod's binding arrives. `known` has the uids of
     /// the claims that the process knew when it decided. Only those that still exist are checked,
     /// and they may be terminating, because the process could not know of a later deletion.
-    pub fn unready_still(
+    pub(crate) fn unready_still(
         &self,
         pod: &api::Pod,
         node: &api::Node,
@@ -57,7 +57,7 @@ impl Stores<'_> {
     }
 
     /// The uids of a pod's claims.
-    pub fn uids(&self, pod: &api::Pod) -> BTreeSet<Str> {
+    pub(crate) fn uids(&self, pod: &api::Pod) -> BTreeSet<Str> {
         let claims = names(pod).filter_map(|key| self.claims.get(&key));
         claims.map(|claim| claim.metadata.uid.clone()).collect()
     }
@@ -82,7 +82,7 @@ impl Stores<'_> {
 
     /// Why the pod's claims cannot be used on the node, even after the controllers and drivers have
     /// finished their work. Returns None if they can.
-    pub fn hopeless(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
+    pub(crate) fn hopeless(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
         names(pod).find_map(|key| {
             let claim = match self.usable(&key) {
                 Ok(claim) => claim,
@@ -103,7 +103,7 @@ impl Stores<'_> {
 
     /// Why a volume that is ordered, but not bound yet, keeps the pod from the node: its claim
     /// selects another node, or a disk elsewhere is reserved for the claim.
-    pub fn ordered_elsewhere(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
+    pub(crate) fn ordered_elsewhere(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
         let claims = names(pod).filter_map(|key| self.claims.get(&key));
         claims.filter(|claim| claim.spec.volume_name.is_empty()).find_map(|claim| {
             let is_reserved = |disk: &&Arc<api::PersistentVolume>| {
@@ -120,7 +120,7 @@ impl Stores<'_> {
 
     /// Whether the driver reports enough capacity for the claim's volume on the node. Always true
     /// for classes other than `POOLED`, because their capacity is not reported.
-    pub fn has_room(&self, claim: &api::PersistentVolumeClaim, node: &api::Node) -> bool {
+    pub(crate) fn has_room(&self, claim: &api::PersistentVolumeClaim, node: &api::Node) -> bool {
         if claim.spec.storage_class_name.as_deref() != Some(POOLED) {
             return true;
         }
@@ -135,7 +135,7 @@ impl Stores<'_> {
     /// Checks a write against S10: a volume belongs to one claim for ever, and has at least the
     /// requested size. Returns a description of the violation and the name of the object, or None
     /// if the write keeps the promise.
-    pub fn broken_by(&self, write: &StoredWrite) -> Option<(String, Str)> {
+    pub(crate) fn broken_by(&self, write: &StoredWrite) -> Option<(String, Str)> {
         match (&write.old, &write.new) {
             (_, Some(StoredObject::Claim(claim))) if !claim.spec.volume_name.is_empty() => {
                 let name = &claim.metadata.name;
@@ -202,7 +202,7 @@ impl Stores<'_> {
 }
 
 /// The claims that a pod names.
-pub fn names(pod: &api::Pod) -> impl Iterator<Item = PodKey> {
+pub(crate) fn names(pod: &api::Pod) -> impl Iterator<Item = PodKey> {
     let namespace = &pod.metadata.namespace;
     let claims = pod.spec.volumes.iter().filter_map(|v| v.persistent_volume_claim.as_ref());
     claims.map(|claim| PodKey::new(namespace.clone(), claim.claim_name.clone()))

@@ -12,7 +12,7 @@ const START: Timestamp = Timestamp::constant(1_800_000_000, 0);
 /// Converts between the true time of the simulation (`world`) and the time on the clock of a
 /// process (`own`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SkewedClock {
+pub(crate) struct SkewedClock {
     /// A reference point: at the true time `world`, the clock showed `own`.
     world: Instant,
     own: Instant,
@@ -21,26 +21,26 @@ pub struct SkewedClock {
 }
 
 /// The rate of an accurate clock, in thousandths.
-pub const RIGHT: u64 = 1000;
+pub(crate) const RIGHT: u64 = 1000;
 
 impl SkewedClock {
-    pub fn new(world: Instant, own: Instant, permille: u64) -> Self {
+    pub(crate) fn new(world: Instant, own: Instant, permille: u64) -> Self {
         Self { world, own, permille: permille.max(1) }
     }
 
-    pub fn read(&self, world: Instant) -> Instant {
+    pub(crate) fn read(&self, world: Instant) -> Instant {
         self.own.plus(scaled(world.since(self.world), self.permille, RIGHT))
     }
 
     /// The first true time at which the clock shows `own` or later.
-    pub fn when(&self, own: Instant) -> Instant {
+    pub(crate) fn when(&self, own: Instant) -> Instant {
         let after = scaled(own.since(self.own), RIGHT, self.permille);
         let at = self.world.plus(after);
         if self.read(at) < own { at.plus(Duration::from_nanos(2)) } else { at }
     }
 
     /// Moves the clock forward by `jump`, and sets its rate to `permille` from the time `world` on.
-    pub fn set(&mut self, world: Instant, permille: u64, jump: Duration) {
+    pub(crate) fn set(&mut self, world: Instant, permille: u64, jump: Duration) {
         *self = Self::new(world, self.read(world).plus(jump), permille);
     }
 }

@@ -9,14 +9,14 @@ use crate::api::volume::PersistentVolumeClaimSource;
 use crate::testing::storage::{capacity, claim, class, volume};
 
 /// The StorageClass of statically provisioned disks, each of which belongs to one node.
-pub const LOCAL: &str = "local";
+pub(crate) const LOCAL: &str = "local";
 /// The StorageClass of volumes that a driver creates, each for one zone.
-pub const ZONAL: &str = "zonal";
+pub(crate) const ZONAL: &str = "zonal";
 /// The StorageClass of volumes that a driver takes from the pool of a zone. The driver reports the
 /// free capacity of each pool.
-pub const POOLED: &str = "pooled";
+pub(crate) const POOLED: &str = "pooled";
 /// The StorageClass of volumes that can be used in every zone. Only runs with databases have it.
-pub const NETWORK: &str = "network";
+pub(crate) const NETWORK: &str = "network";
 const POOLS: &str = "pools.example.com";
 /// The highest number of zones in any run.
 const ZONES: u64 = 5;
@@ -25,7 +25,7 @@ const SIZES: [&str; 2] = ["1Gi", "5Gi"];
 const POOL: (u64, u64) = (2, 20);
 
 /// The StorageClasses that every run has. Their claims are bound only once a pod uses them.
-pub fn classes() -> Vec<api::StorageClass> {
+pub(crate) fn classes() -> Vec<api::StorageClass> {
     let values = (0..ZONES).map(|zone| format!("zone-{zone}").into()).collect();
     let zones = TopologySelectorRequirement { key: ZONE.into(), values };
     let anywhere = TopologySelectorTerm { match_label_expressions: vec![zones] };
@@ -37,7 +37,7 @@ pub fn classes() -> Vec<api::StorageClass> {
 }
 
 /// The CSIDriver of the pooled volumes, which reports its storage capacity.
-pub fn driver() -> api::CsiDriver {
+pub(crate) fn driver() -> api::CsiDriver {
     let mut driver = api::CsiDriver::default();
     driver.metadata.name = POOLS.into();
     driver.spec.storage_capacity = true;
@@ -46,7 +46,7 @@ pub fn driver() -> api::CsiDriver {
 
 /// The storage pools of all zones, in the order of their names. Empty for the half of the seeds
 /// that have no storage.
-pub fn pools(seed: u64) -> Vec<api::CsiStorageCapacity> {
+pub(crate) fn pools(seed: u64) -> Vec<api::CsiStorageCapacity> {
     let mut dice = Dice::new(seed, "pools");
     let zones = 0..if has_storage(seed) { ZONES } else { 0 };
     let pool = |zone: u64| {
@@ -59,7 +59,7 @@ pub fn pools(seed: u64) -> Vec<api::CsiStorageCapacity> {
 
 /// The local disks of a cluster, up to two for each node, in the order of their names. Empty for
 /// the half of the seeds that have no storage.
-pub fn volumes(seed: u64, nodes: &[api::Node]) -> Vec<api::PersistentVolume> {
+pub(crate) fn volumes(seed: u64, nodes: &[api::Node]) -> Vec<api::PersistentVolume> {
     let mut dice = Dice::new(seed, "disks");
     if !has_storage(seed) {
         return Vec::new();
@@ -78,7 +78,7 @@ pub fn volumes(seed: u64, nodes: &[api::Node]) -> Vec<api::PersistentVolume> {
 
 /// If the seed has storage, adds one or two volumes to this pod with a probability of one half.
 /// Returns the claims of the added volumes.
-pub fn claims_of(seed: u64, pod: &mut api::Pod) -> Vec<api::PersistentVolumeClaim> {
+pub(crate) fn claims_of(seed: u64, pod: &mut api::Pod) -> Vec<api::PersistentVolumeClaim> {
     let name = pod.metadata.name.clone();
     let mut dice = Dice::new(seed, &format!("claims {name}"));
     if !has_storage(seed) || !dice.permille(500) {

@@ -14,14 +14,14 @@ use crate::scheduler::{Effect, EffectId, Op, Reply};
 /// Identifies a process from its start to its end. A restart keeps the `seat` and increases the
 /// `incarnation`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Who {
+pub(crate) struct Who {
     pub seat: usize,
     pub incarnation: u32,
 }
 
 /// A call from a process to the API server that is in flight.
 #[derive(Clone, Debug)]
-pub struct CallInFlight {
+pub(crate) struct CallInFlight {
     pub who: Who,
     pub id: EffectId,
     pub op: Op,
@@ -32,7 +32,7 @@ pub struct CallInFlight {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CallFate {
+pub(crate) enum CallFate {
     Answered,
     /// The call is carried out, but its answer is lost.
     Lost,
@@ -46,7 +46,7 @@ pub enum CallFate {
     Refused(u16, Option<Duration>),
 }
 
-pub enum WorldEvent {
+pub(crate) enum WorldEvent {
     Turn(usize),
     Send(Who, Box<Effect>),
     Arrive(Box<CallInFlight>),
@@ -67,7 +67,7 @@ pub enum WorldEvent {
 impl WorldEvent {
     /// The number of the process that handles this event, which waits while that process is paused.
     /// Returns None for an event that no running process handles.
-    pub fn seat(&self) -> Option<usize> {
+    pub(crate) fn seat(&self) -> Option<usize> {
         match self {
             Self::Turn(seat) => Some(*seat),
             Self::Send(who, ..)
@@ -82,7 +82,7 @@ impl WorldEvent {
 
 /// The verdict of an admission webhook on a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Admission {
+pub(crate) enum Admission {
     NotAsked,
     Admitted,
     Denied,
@@ -90,7 +90,7 @@ pub enum Admission {
 
 /// An open watch.
 #[derive(Debug)]
-pub struct Stream {
+pub(crate) struct Stream {
     pub who: Who,
     pub kind: Kind,
     pub ticket: u64,

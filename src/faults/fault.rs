@@ -75,43 +75,43 @@ pub const FAULTS: [(Fault, &str, &str); 25] = [
 
 /// A set of faults, with one bit for each.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct FaultSet(u32);
+pub(crate) struct FaultSet(u32);
 
 /// How often each fault happened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Injected([u64; FAULTS.len()]);
+pub(crate) struct Injected([u64; FAULTS.len()]);
 
 /// The error for a name that matches no fault.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?}: expected all, none, F1 to F25, or one of {names}", names = names())]
-pub struct UnknownFault(String);
+pub(crate) struct UnknownFault(String);
 
 impl Fault {
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         FAULTS[self as usize].1
     }
 }
 
 impl FaultSet {
-    pub const NONE: Self = Self(0);
+    pub(crate) const NONE: Self = Self(0);
 
-    pub fn all() -> Self {
+    pub(crate) fn all() -> Self {
         FAULTS.iter().fold(Self::NONE, |set, (fault, _, _)| set.with(*fault))
     }
 
-    pub fn contains(self, fault: Fault) -> bool {
+    pub(crate) fn contains(self, fault: Fault) -> bool {
         self.0 & (1 << fault as u8) != 0
     }
 
-    pub const fn with(self, fault: Fault) -> Self {
+    pub(crate) const fn with(self, fault: Fault) -> Self {
         Self(self.0 | 1 << fault as u8)
     }
 
-    pub fn without(self, fault: Fault) -> Self {
+    pub(crate) fn without(self, fault: Fault) -> Self {
         Self(self.0 & !(1 << fault as u8))
     }
 
-    pub fn iter(self) -> impl Iterator<Item = Fault> {
+    pub(crate) fn iter(self) -> impl Iterator<Item = Fault> {
         FAULTS.into_iter().map(|(fault, _, _)| fault).filter(move |fault| self.contains(*fault))
     }
 }
@@ -153,17 +153,17 @@ impl fmt::Display for FaultSet {
 }
 
 impl Injected {
-    pub fn count(&mut self, fault: Fault) {
+    pub(crate) fn count(&mut self, fault: Fault) {
         self.0[fault as usize] += 1;
     }
 
-    pub fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         for (own, more) in self.0.iter_mut().zip(other.0) {
             *own += more;
         }
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (&'static str, u64)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&'static str, u64)> {
         FAULTS.iter().zip(self.0).map(|((_, name, _), count)| (*name, count))
     }
 }

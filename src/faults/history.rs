@@ -7,7 +7,7 @@ use crate::api::{self, Change, Kind, ObjectChange, ObjectMeta};
 use crate::model::PodKey;
 
 /// The kinds whose events a fault can delay in a run without repair.
-pub const CHANGING: [Kind; 5] = [
+pub(crate) const CHANGING: [Kind; 5] = [
     Kind::Pod,
     Kind::Node,
     Kind::PersistentVolumeClaim,
@@ -16,11 +16,11 @@ pub const CHANGING: [Kind; 5] = [
 ];
 
 /// The kinds whose events a fault can delay in a run with repair. Other runs use `CHANGING`.
-pub const CHANGING_IN_REPAIR: [Kind; 5] =
+pub(crate) const CHANGING_IN_REPAIR: [Kind; 5] =
     [Kind::Pod, Kind::Node, Kind::PersistentVolumeClaim, Kind::PodDisruptionBudget, Kind::Move];
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum StoredObject {
+pub(crate) enum StoredObject {
     Pod(Arc<api::Pod>),
     Node(Arc<api::Node>),
     Claim(Arc<api::PersistentVolumeClaim>),
@@ -37,7 +37,7 @@ pub enum StoredObject {
 
 /// The author of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Writer {
+pub(crate) enum Writer {
     /// A process of Quorate, identified by its number.
     Quorate(usize),
     /// Any writer other than Quorate.
@@ -46,7 +46,7 @@ pub enum Writer {
 
 /// One write. Its revision is the object's new version.
 #[derive(Clone, Debug)]
-pub struct StoredWrite {
+pub(crate) struct StoredWrite {
     pub revision: u64,
     pub by: Writer,
     pub kind: Kind,
@@ -57,7 +57,7 @@ pub struct StoredWrite {
 
 /// The log of all writes, and the current objects that result from them.
 #[derive(Debug, Default)]
-pub struct History {
+pub(crate) struct History {
     log: Vec<StoredWrite>,
     pub pods: BTreeMap<PodKey, Arc<api::Pod>>,
     pub nodes: BTreeMap<PodKey, Arc<api::Node>>,
@@ -72,7 +72,7 @@ pub struct History {
 }
 
 impl StoredObject {
-    pub fn kind(&self) -> Kind {
+    pub(crate) fn kind(&self) -> Kind {
         match self {
             Self::Pod(_) => Kind::Pod,
             Self::Node(_) => Kind::Node,
@@ -89,7 +89,7 @@ impl StoredObject {
         }
     }
 
-    pub fn meta(&self) -> &ObjectMeta {
+    pub(crate) fn meta(&self) -> &ObjectMeta {
         match self {
             Self::Pod(pod) => &pod.metadata,
             Self::Node(node) => &node.metadata,
@@ -107,7 +107,7 @@ impl StoredObject {
     }
 
     /// Converts the object to the change event that the scheduler receives.
-    pub fn change(&self) -> ObjectChange {
+    pub(crate) fn change(&self) -> ObjectChange {
         match self {
             Self::Pod(pod) => Change::upsert(api::Pod::clone(pod)).into(),
             Self::Node(node) => Change::upsert(api::Node::clone(node)).into(),
@@ -126,24 +126,24 @@ impl StoredObject {
         }
     }
 
-    pub fn pod(&self) -> Option<&api::Pod> {
+    pub(crate) fn pod(&self) -> Option<&api::Pod> {
         match self {
             Self::Pod(pod) => Some(pod),
             _ => None,
         }
     }
 
-    pub fn key(&self) -> PodKey {
+    pub(crate) fn key(&self) -> PodKey {
         self.meta().key()
     }
 
     /// The object's resourceVersion as a number.
     #[cfg(test)]
-    pub fn revision(&self) -> u64 {
+    pub(crate) fn revision(&self) -> u64 {
         self.meta().resource_version.parse().unwrap_or(0)
     }
 
-    pub fn at_revision(mut self, revision: u64) -> Self {
+    pub(crate) fn at_revision(mut self, revision: u64) -> Self {
         let meta = match &mut self {
             Self::Pod(pod) => &mut Arc::make_mut(pod).metadata,
             Self::Node(node) => &mut Arc::make_mut(node).metadata,
@@ -163,7 +163,7 @@ impl StoredObject {
     }
 
     /// Whether the object appears in lists and watches with the daemon's field selectors.
-    pub fn is_shown(&self) -> bool {
+    pub(crate) fn is_shown(&self) -> bool {
         match self {
             Self::Pod(pod) => &*pod.status.phase != "Succeeded",
             _ => true,
@@ -177,26 +177,29 @@ impl History {
     }
 
     /// The version of the last write.
-    pub fn revision(&self) -> u64 {
+    pub(crate) fn revision(&self) -> u64 {
         self.log.len() as u64
     }
 
     /// The pods that have the same controller as `pod`, including `pod` itself if it is stored.
     /// Empty if `pod` has no controller.
-    pub fn siblings<'a>(&'a self, pod: &api::Pod) -> impl Iterator<Item = &'a api::Pod> + use<'a> {
+    pub(crate) fn siblings<'a>(
+        &'a self,
+        pod: &api::Pod,
+    ) -> impl Iterator<Item = &'a api::Pod> + use<'a> {
         let owner = pod.metadata.controller().cloned();
         let pods = self.pods.values().map(|pod| &**pod);
         pods.filter(move |other| owner.is_some() && other.metadata.controller() == owner.as_ref())
     }
 
     /// The writes after a revision, oldest first.
-    pub fn after(&self, revision: u64) -> &[StoredWrite] {
+    pub(crate) fn after(&self, revision: u64) -> &[StoredWrite] {
         let from = usize::try_from(revision).unwrap_or(usize::MAX).min(self.log.len());
         &self.log[from..]
     }
 
     /// Creates or replaces an object, and returns the logged write.
-    pub fn put(&mut self, by: Writer, object: StoredObject) -> &StoredWrite {
+    pub(crate) fn put(&mut self, by: Writer, object: StoredObject) -> &StoredWrite {
         let revision = self.revision() + 1;
         let object = object.at_revision(revision);
         let kind = object.kind();
@@ -235,7 +238,7 @@ impl History {
     }
 
     /// Removes an object, and returns the logged write. Returns None if there is no such object.
-    pub fn remove(&mut self, by: Writer, kind: Kind, key: &PodKey) -> Option<&StoredWrite> {
+    pub(crate) fn remove(&mut self, by: Writer, kind: Kind, key: &PodKey) -> Option<&StoredWrite> {
         let old = match kind {
             Kind::Pod => self.pods.remove(key).map(StoredObject::Pod),
             Kind::Node => self.nodes.remove(key).map(StoredObject::Node),
@@ -252,7 +255,7 @@ impl History {
     }
 
     /// The objects of a kind that a list would have returned at a revision, sorted by name.
-    pub fn shown_at(&self, kind: Kind, revision: u64) -> Vec<StoredObject> {
+    pub(crate) fn shown_at(&self, kind: Kind, revision: u64) -> Vec<StoredObject> {
         let objects: Vec<StoredObject> = if revision >= self.revision() {
             match kind {
                 Kind::Pod => self.pods.values().cloned().map(StoredObject::Pod).collect(),

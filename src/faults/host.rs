@@ -23,7 +23,7 @@ use crate::watch::Failure;
 /// kind of fault.
 const AUDIT_EVERY: Duration = Duration::from_secs(50);
 
-pub struct ProcessHost {
+pub(crate) struct ProcessHost {
     /// How many processes have been started in this replica's slot, including this one.
     pub incarnation: u32,
     pub clock: SkewedClock,
@@ -52,7 +52,7 @@ pub struct ProcessHost {
 
 /// The output of one turn, in which a process reads its input and decides.
 #[derive(Debug, Default)]
-pub struct Turn {
+pub(crate) struct Turn {
     /// The calls that the process wants to send.
     pub effects: Vec<Effect>,
     pub asks: Vec<(Kind, Ask)>,
@@ -67,7 +67,7 @@ pub struct Turn {
 }
 
 impl ProcessHost {
-    pub fn new(
+    pub(crate) fn new(
         who: Who,
         clock: SkewedClock,
         now: Instant,
@@ -99,20 +99,26 @@ impl ProcessHost {
 
     /// Passes a message of a list or a watch to the feed of its kind. `number` identifies the
     /// request that it answers. Returns whether the feed expected the message.
-    pub fn hear(&mut self, now: Instant, kind: Kind, number: u64, message: &Message) -> bool {
+    pub(crate) fn hear(
+        &mut self,
+        now: Instant,
+        kind: Kind,
+        number: u64,
+        message: &Message,
+    ) -> bool {
         let random = self.dice.number();
         let feed = self.feeds.get_mut(kind as usize);
         feed.is_some_and(|feed| feed.hear(now, number, message.read(), random))
     }
 
     /// Records that a call was sent, so that its answer is awaited.
-    pub fn sent(&mut self, id: EffectId) {
+    pub(crate) fn sent(&mut self, id: EffectId) {
         self.awaited.insert(id);
     }
 
     /// Passes the answer to a call, or its timeout, to the process. Returns false and does nothing
     /// if the call was already answered.
-    pub fn answer(&mut self, now: Instant, reply: Reply) -> bool {
+    pub(crate) fn answer(&mut self, now: Instant, reply: Reply) -> bool {
         let is_first = self.awaited.remove(&reply.id) || reply.outcome == Outcome::NotSent;
         if is_first {
             if let Some(namespace) = self.writing.remove(&reply.id) {
@@ -125,19 +131,19 @@ impl ProcessHost {
     }
 
     /// Asks the process to stop, as SIGTERM does.
-    pub fn stop(&mut self, now: Instant) {
+    pub(crate) fn stop(&mut self, now: Instant) {
         self.stops_since.get_or_insert(now);
         self.process.stop(now);
     }
 
     /// Notes that the process has not run before `now`, because it was paused or its clock has
     /// jumped. Its time to stop begins again.
-    pub fn skip_to(&mut self, now: Instant) {
+    pub(crate) fn skip_to(&mut self, now: Instant) {
         self.stops_since = self.stops_since.map(|_| self.clock.read(now));
     }
 
     /// Passes the answer to a call about the lease to the election.
-    pub fn elected(&mut self, now: Instant, number: u64, answer: lease::LeaseAnswer) {
+    pub(crate) fn elected(&mut self, now: Instant, number: u64, answer: lease::LeaseAnswer) {
         let random = self.dice.number();
         if let Some(election) = &mut self.election {
             election.answered(now, number, answer, random);
@@ -146,7 +152,7 @@ impl ProcessHost {
 
     /// Runs one turn: passes new events to the process, lets it decide, and collects the
     /// requests of the feeds.
-    pub fn turn(&mut self, now: Instant) -> Turn {
+    pub(crate) fn turn(&mut self, now: Instant) -> Turn {
         let mut turn = Turn::default();
         let elect_again = self.elect(now, &mut turn);
         if self.resigns {

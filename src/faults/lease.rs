@@ -7,18 +7,18 @@ use crate::model::{Instant, Str};
 
 /// The daemon's default timings for the leader election.
 const LEASE_DURATION: Duration = Duration::from_secs(15);
-pub const RENEW_DEADLINE: Duration = Duration::from_secs(10);
+pub(crate) const RENEW_DEADLINE: Duration = Duration::from_secs(10);
 const RETRY_PERIOD: Duration = Duration::from_secs(2);
 
 /// The lease as the API server has it.
 #[derive(Debug, Default)]
-pub struct LeaseObject {
+pub(crate) struct LeaseObject {
     version: u64,
     record: Option<Record>,
 }
 
 /// The election settings of a process, with an identity that is unique for each restart.
-pub fn candidacy(seat: usize, incarnation: u32) -> ElectionSettings {
+pub(crate) fn candidacy(seat: usize, incarnation: u32) -> ElectionSettings {
     ElectionSettings {
         identity: format!("process-{seat}.{incarnation}").into(),
         lease_duration: LEASE_DURATION,
@@ -29,7 +29,7 @@ pub fn candidacy(seat: usize, incarnation: u32) -> ElectionSettings {
 
 impl LeaseObject {
     /// Carries out a get, a create or an update of the lease, as the API server does.
-    pub fn call(&mut self, request: &LeaseRequest, now: Instant) -> LeaseAnswer {
+    pub(crate) fn call(&mut self, request: &LeaseRequest, now: Instant) -> LeaseAnswer {
         match request {
             LeaseRequest::Get => self.found().unwrap_or(LeaseAnswer::Missing),
             LeaseRequest::Create(_) if self.record.is_some() => LeaseAnswer::Conflict,

@@ -9,7 +9,7 @@ use crate::watch::{Failure, Page, StreamEvent};
 
 /// A part of the response to a list or a watch.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Message {
+pub(crate) enum Message {
     Refused(Failure),
     Page(ListedPage),
     Opened,
@@ -18,7 +18,7 @@ pub enum Message {
 
 /// A page of a list.
 #[derive(Clone, Debug, PartialEq)]
-pub struct ListedPage {
+pub(crate) struct ListedPage {
     pub objects: Vec<StoredObject>,
     pub revision: u64,
     /// The continue token for the next page. Empty on the last page.
@@ -27,7 +27,7 @@ pub struct ListedPage {
 
 impl Message {
     /// Converts the message to the input of a feed.
-    pub fn read(&self) -> Heard {
+    pub(crate) fn read(&self) -> Heard {
         match self {
             Self::Refused(failure) => Heard::Failed(failure.clone()),
             Self::Page(page) => Heard::Page(Page {

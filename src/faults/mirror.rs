@@ -17,7 +17,7 @@ use crate::watch::Request;
 
 /// The objects that one process must know from its lists, watches and answers.
 #[derive(Debug, Default)]
-pub struct Mirror {
+pub(crate) struct Mirror {
     pub pods: BTreeMap<PodKey, Arc<api::Pod>>,
     pub nodes: BTreeMap<PodKey, Arc<api::Node>>,
     pub claims: BTreeMap<PodKey, Arc<api::PersistentVolumeClaim>>,
@@ -58,7 +58,7 @@ struct MirroredFeed {
 impl Mirror {
     /// Records a new request of a feed for a list or a watch. Responses to the feed's earlier
     /// requests are ignored from now on.
-    pub fn asks(&mut self, kind: Kind, ask: &Ask) {
+    pub(crate) fn asks(&mut self, kind: Kind, ask: &Ask) {
         let feed = self.feed(kind);
         feed.open = Some(ask.number);
         match &ask.request {
@@ -71,13 +71,13 @@ impl Mirror {
     }
 
     /// The state of storage as the process knows it.
-    pub fn stores(&self) -> Stores<'_> {
+    pub(crate) fn stores(&self) -> Stores<'_> {
         let Self { claims, volumes, capacities, .. } = self;
         Stores { claims, volumes, capacities }
     }
 
     /// Records a message that a feed has received, unless it belongs to an earlier request.
-    pub fn hears(&mut self, now: Instant, kind: Kind, number: u64, heard: &Message) {
+    pub(crate) fn hears(&mut self, now: Instant, kind: Kind, number: u64, heard: &Message) {
         if self.feed(kind).open != Some(number) {
             return;
         }
@@ -95,17 +95,17 @@ impl Mirror {
     }
 
     /// Queues a pod from the answer to a call, until `read_answers` applies it.
-    pub fn answered(&mut self, pod: &api::Pod) {
+    pub(crate) fn answered(&mut self, pod: &api::Pod) {
         self.answers.push(Arc::new(pod.clone()));
     }
 
     /// Records that the process sends a write of a claim or a volume.
-    pub fn writes(&mut self, id: EffectId) {
+    pub(crate) fn writes(&mut self, id: EffectId) {
         self.writes.insert(id);
     }
 
     /// If `reply` confirms such a write, queues the object that it has stored.
-    pub fn confirms(&mut self, reply: &Reply, history: &History) {
+    pub(crate) fn confirms(&mut self, reply: &Reply, history: &History) {
         if self.writes.remove(&reply.id)
             && let Outcome::Applied(Some(version)) = &reply.outcome
             && let Ok(revision) = version.parse::<u64>()
@@ -118,7 +118,7 @@ impl Mirror {
     /// Applies the objects from all queued answers, which can be newer than the watch. One that is
     /// not in the mirror is ignored: the watch has either not shown it yet, or has already shown
     /// its deletion.
-    pub fn read_answers(&mut self) {
+    pub(crate) fn read_answers(&mut self) {
         for object in std::mem::take(&mut self.confirmed) {
             let key = object.key();
             let is_later = self.known(&object).is_some_and(|known| is_newer(object.meta(), known));
@@ -148,7 +148,7 @@ impl Mirror {
     }
 
     /// Applies all received changes of a kind, when the feed passes them to the scheduler.
-    pub fn told(&mut self, kind: Kind) {
+    pub(crate) fn told(&mut self, kind: Kind) {
         let feed = self.feed(kind);
         feed.told_list = feed.lists > 0;
         for (key, object) in std::mem::take(&mut feed.fresh) {
@@ -177,19 +177,19 @@ impl Mirror {
 
     /// Whether the scheduler has received a complete list of every watched kind, apart from the
     /// optional kinds PodGroup and Move.
-    pub fn is_listed(&self) -> bool {
+    pub(crate) fn is_listed(&self) -> bool {
         let mut feeds = Kind::WATCHED.iter().zip(&self.feeds);
         feeds.all(|(kind, feed)| feed.told_list || kind.is_gated())
     }
 
     /// When the views of pods and of nodes were last known to be current: the earlier of the two
     /// times. Returns None if either view has never been current.
-    pub fn heard(&self) -> Option<Instant> {
+    pub(crate) fn heard(&self) -> Option<Instant> {
         [Kind::Pod, Kind::Node].map(|kind| self.feeds[kind as usize].heard).into_iter().min()?
     }
 
     /// How many lists were completed.
-    pub fn lists(&self) -> u64 {
+    pub(crate) fn lists(&self) -> u64 {
         self.feeds.iter().map(|feed| feed.lists).sum()
     }
 

@@ -58,11 +58,13 @@ mod waits;
 mod workloads;
 mod world;
 
-pub(crate) use campaign::{BrokenSeed, CampaignMode, Tallies};
-pub use campaign::{Campaign, CampaignReport, SCHEMA, Seeds, Violation};
+pub(crate) use campaign::{
+    BrokenSeed, Campaign, CampaignMode, CampaignReport, SCHEMA, Tallies, Violation,
+};
 pub(crate) use checks::{CheckCounts, IdleCheck};
-pub use fault::{FAULTS, Fault, FaultSet, Injected, UnknownFault};
+pub use fault::FAULTS;
+pub(crate) use fault::{Fault, FaultSet};
 pub(crate) use meetings::Meetings;
-pub use model::{ApiModel, Refused, WatchedChange};
+pub use model::{ApiModel, WatchedChange};
 pub(crate) use outcome::RepairCounts;
-pub use world::Setup;
+pub(crate) use world::Setup;

@@ -21,7 +21,7 @@ pub struct ApiModel {
 }
 
 /// An error response: the HTTP status and the reason of the Status object.
-pub type Refused = (u16, &'static str);
+pub(crate) type Refused = (u16, &'static str);
 
 /// An event of a watch on pods.
 #[derive(Clone, Debug, PartialEq)]
@@ -36,7 +36,7 @@ impl ApiModel {
     }
 
     /// The version of the last write.
-    pub fn revision(&self) -> u64 {
+    pub(crate) fn revision(&self) -> u64 {
         self.history.revision()
     }
 

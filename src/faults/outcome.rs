@@ -12,7 +12,7 @@ use crate::framework::ProfileError;
 
 /// The result of running one seed.
 #[derive(Clone, Debug)]
-pub struct RunOutcome {
+pub(crate) struct RunOutcome {
     /// The faults that are enabled for this seed.
     pub faults: FaultSet,
     pub injected: Injected,
@@ -30,7 +30,7 @@ pub struct RunOutcome {
 /// exercised moves at all.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct RepairCounts {
+pub(crate) struct RepairCounts {
     pub seeds_with_moves: u64,
     pub started: u64,
     pub succeeded: u64,
@@ -47,7 +47,7 @@ pub struct RepairCounts {
 }
 
 impl RepairCounts {
-    pub fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         self.seeds_with_moves += other.seeds_with_moves;
         self.started += other.started;
         self.succeeded += other.succeeded;
@@ -68,7 +68,7 @@ impl RunOutcome {
     /// Chains two runs. If this run has broken a promise, returns its outcome unchanged. Otherwise
     /// runs `next` and returns that outcome, extended by this run's hash and its counts of faults
     /// and disturbances.
-    pub fn then(
+    pub(crate) fn then(
         self,
         next: impl FnOnce() -> Result<Self, ProfileError>,
     ) -> Result<Self, ProfileError> {

@@ -18,7 +18,7 @@ use crate::model::{Instant, PodKey};
 use crate::testing::storage::class;
 
 /// How long the first phase of a run lasts, in which faults occur.
-pub const FAULTS_LAST: Duration = Duration::from_secs(240);
+pub(crate) const FAULTS_LAST: Duration = Duration::from_secs(240);
 /// Each group of pods starts to arrive within this time from the start of the run.
 const ARRIVALS_LAST: Duration = Duration::from_secs(150);
 /// Of a thousand pods with claims, how many lose their claims. The same share of disks is deleted.
@@ -35,7 +35,7 @@ const UPGRADE_BEGINS: Duration = Duration::from_secs(60);
 /// Everything that is decided before a run starts: its cluster, its faults and its
 /// scheduled actions.
 #[derive(Clone, Debug)]
-pub struct RunPlan {
+pub(crate) struct RunPlan {
     pub seed: u64,
     pub faults: FaultSet,
     /// Of a thousand messages, how many are hit by each fault that affects messages.
@@ -73,7 +73,7 @@ pub struct RunPlan {
 
 /// Options that select which parts of a seed's plan are carried out.
 #[derive(Clone, Debug, Default)]
-pub struct Scope {
+pub(crate) struct Scope {
     pub faults: FaultSet,
     /// The names of the pods that are left out of the run.
     pub without: BTreeSet<String>,
@@ -85,7 +85,7 @@ pub struct Scope {
 
 impl RunPlan {
     /// Generates the plan of a seed. The seed selects a subset of the faults in `scope`.
-    pub fn new(seed: u64, scope: &Scope) -> Self {
+    pub(crate) fn new(seed: u64, scope: &Scope) -> Self {
         let mut dice = Dice::new(seed, "plan");
         let faults = choose(seed, scope.faults);
         let has_databases = scope.repair || seed % DATABASES_EVERY == DATABASES_EVERY - 1;
@@ -139,17 +139,17 @@ impl RunPlan {
     }
 
     /// Returns the workloads that Quorate may repair, or None if repair is off.
-    pub fn repaired(&self) -> Option<&Workloads> {
+    pub(crate) fn repaired(&self) -> Option<&Workloads> {
         self.workloads.as_deref().filter(|_| self.has_repair)
     }
 
     /// Adds the webhook and the actions of a tenant who causes trouble.
-    pub fn let_in_tenant(&mut self, trouble: TenantBehavior, scope: &Scope) {
+    pub(crate) fn let_in_tenant(&mut self, trouble: TenantBehavior, scope: &Scope) {
         self.webhook = trouble.webhook;
         self.acts.extend(trouble.acts.into_iter().filter(|(_, act)| comes(act, scope)));
     }
 
-    pub fn classes(&self) -> Vec<api::StorageClass> {
+    pub(crate) fn classes(&self) -> Vec<api::StorageClass> {
         let network = || class(disks::NETWORK, "network.example.com").build();
         disks::classes().into_iter().chain(self.workloads.is_some().then(network)).collect()
     }
@@ -157,19 +157,19 @@ impl RunPlan {
     /// The lowest and the highest rate of a clock, in thousandths of the true rate. With a leader
     /// election, the range is narrow. A lease is safe only if clocks differ in speed by less than
     /// 50 %, and part of that tolerance is needed for the duration of a call.
-    pub fn clock_rates(&self) -> (u64, u64) {
+    pub(crate) fn clock_rates(&self) -> (u64, u64) {
         if self.seats > 1 { (920, 1080) } else { (500, 2000) }
     }
 
     /// The longest delay of a late call other than an eviction, in milliseconds. With an election,
     /// the delay is short, because a call of the old leader must arrive before a new leader may
     /// write.
-    pub fn late_ms_max(&self) -> u64 {
+    pub(crate) fn late_ms_max(&self) -> u64 {
         if self.seats > 1 { 1_500 } else { 60_000 }
     }
 
     /// The names of the pods that exist from the start or that the plan creates later.
-    pub fn names(&self) -> BTreeSet<String> {
+    pub(crate) fn names(&self) -> BTreeSet<String> {
         let later = self.acts.iter().filter_map(|(_, act)| match act {
             Act::Create(pod) => Some(&**pod),
             _ => None,
@@ -354,7 +354,7 @@ impl RunPlan {
 
 /// Whether an action is part of the run. Returns false only for the creation of a pod that `scope`
 /// leaves out.
-pub fn comes(act: &Act, scope: &Scope) -> bool {
+pub(crate) fn comes(act: &Act, scope: &Scope) -> bool {
     !matches!(act, Act::Create(pod) if scope.without.contains(&*pod.metadata.name))
 }
 

@@ -8,16 +8,16 @@ use crate::model::PodKey;
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
 /// The schedulerName of Quorate's pods. `FOREIGN` is that of the other scheduler's pods.
-pub const OURS: &str = SCHEDULER_NAME;
-pub const FOREIGN: &str = "default-scheduler";
+pub(crate) const OURS: &str = SCHEDULER_NAME;
+pub(crate) const FOREIGN: &str = "default-scheduler";
 
-pub const HOLD_NAMESPACE: &str = "quorate-holds";
-pub const PLACEHOLDER_NAMESPACE: &str = "placeholders";
+pub(crate) const HOLD_NAMESPACE: &str = "quorate-holds";
+pub(crate) const PLACEHOLDER_NAMESPACE: &str = "placeholders";
 
-pub const HOST: &str = "kubernetes.io/hostname";
-pub const ZONE: &str = "topology.kubernetes.io/zone";
+pub(crate) const HOST: &str = "kubernetes.io/hostname";
+pub(crate) const ZONE: &str = "topology.kubernetes.io/zone";
 /// The key of the taint that a fault adds to a node.
-pub const FLAP: &str = "flap";
+pub(crate) const FLAP: &str = "flap";
 const DISK: &str = "disk";
 const NODES: (u64, u64) = (3, 50);
 const PODS: (u64, u64) = (20, 200);
@@ -25,7 +25,7 @@ const MEMBERS: (u64, u64) = (3, 9);
 
 /// A group of pods that are generated together, for example the members of one database.
 #[derive(Clone, Debug)]
-pub struct RelatedPods {
+pub(crate) struct RelatedPods {
     pub name: String,
     pub foreign: bool,
     pub pods: Vec<api::Pod>,
@@ -38,17 +38,17 @@ struct Size {
     mebibytes: u64,
 }
 
-pub fn is_hold(key: &PodKey) -> bool {
+pub(crate) fn is_hold(key: &PodKey) -> bool {
     key.namespace == HOLD_NAMESPACE && key.name.starts_with("hold-")
 }
 
 /// Whether the key names a placeholder or an anchor.
-pub fn is_placeholder(key: &PodKey) -> bool {
+pub(crate) fn is_placeholder(key: &PodKey) -> bool {
     [HOLD_NAMESPACE, PLACEHOLDER_NAMESPACE].contains(&&*key.namespace) && !is_hold(key)
 }
 
 /// Generates random nodes. Small clusters are more frequent, because pods compete more in them.
-pub fn nodes(dice: &mut Dice) -> Vec<api::Node> {
+pub(crate) fn nodes(dice: &mut Dice) -> Vec<api::Node> {
     let count = skewed(dice, NODES);
     let zones = dice.range(1, 5);
     (0..count).map(|number| new_node(number, zones, dice).build()).collect()
@@ -56,7 +56,7 @@ pub fn nodes(dice: &mut Dice) -> Vec<api::Node> {
 
 /// Generates random groups of pods. They may request more than the nodes offer, so that
 /// some find no room.
-pub fn pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<RelatedPods> {
+pub(crate) fn pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<RelatedPods> {
     let amounts = nodes.iter().filter_map(|node| node.status.allocatable.get("cpu"));
     let offered: i64 = amounts.map(|amount| amount.milli_value()).sum();
     let mut room = u64::try_from(offered).unwrap_or(0) * dice.range(40, 130) / 100;
@@ -77,20 +77,20 @@ pub fn pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<RelatedPods> {
 }
 
 /// Generates a pod of another scheduler that runs on the node from the start.
-pub fn placed(number: usize, node: &api::Node, dice: &mut Dice) -> api::Pod {
+pub(crate) fn placed(number: usize, node: &api::Node, dice: &mut Dice) -> api::Pod {
     let size = Size { milli_cpu: dice.range(1, 8) * 100, mebibytes: dice.range(1, 4) * 256 };
     let pod = new_pod(&format!("placed-{number}"), size).scheduler_name(FOREIGN);
     pod.on(&node.metadata.name).phase("Running").build()
 }
 
 /// Builds a pod of another scheduler that requests `milli_cpu` and almost no memory.
-pub fn greedy(number: u64, milli_cpu: u64, priority: i32) -> api::Pod {
+pub(crate) fn greedy(number: u64, milli_cpu: u64, priority: i32) -> api::Pod {
     let pod = new_pod(&format!("greedy-{number}"), Size { milli_cpu, mebibytes: 1 });
     pod.scheduler_name(FOREIGN).priority(priority).build()
 }
 
 /// Returns the node after a random change, or None if the node is to be deleted.
-pub fn flapped(node: &api::Node, dice: &mut Dice) -> Option<api::Node> {
+pub(crate) fn flapped(node: &api::Node, dice: &mut Dice) -> Option<api::Node> {
     let mut node = node.clone();
     match dice.range(0, 5) {
         0 => return None,
@@ -220,7 +220,7 @@ fn priority(dice: &mut Dice) -> i32 {
     dice.pick(&[0, 0, 0, 100, 1000]).copied().unwrap_or(0)
 }
 
-pub fn tainted(mut node: api::Node, key: &str) -> api::Node {
+pub(crate) fn tainted(mut node: api::Node, key: &str) -> api::Node {
     let effect = "NoSchedule".into();
     node.spec.taints.push(crate::model::Taint { key: key.into(), value: "".into(), effect });
     node

@@ -59,7 +59,7 @@ const QUIET: Duration = Duration::from_secs(600);
 impl World<'_> {
     /// Runs the whole simulation: injects faults, ends them, and checks that the
     /// scheduler recovers.
-    pub fn run(&mut self) -> Result<(), ProfileError> {
+    pub(crate) fn run(&mut self) -> Result<(), ProfileError> {
         self.run_until(self.now.plus(super::plan::FAULTS_LAST))?;
         if self.checker.broken.is_some() {
             return Ok(());
@@ -324,7 +324,7 @@ fn check_queue(checker: &mut Checker, host: &ProcessHost, waiting: &[&api::Pod])
     checker.checks.count("L2");
     let lengths = host.process.scheduler().queue_lengths();
     let queued = lengths.active + lengths.backoff + lengths.unschedulable + lengths.gated;
-    let queued = queued + lengths.held;
+    let queued = queued + lengths.deferred;
     let in_flight = host.process.scheduler().in_flight();
     let calls = host.process.open_calls();
     if queued != waiting.len() || in_flight > 0 || calls > 0 {

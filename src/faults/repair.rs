@@ -43,7 +43,7 @@ const REPAIRED_WITHIN: Duration = Duration::from_secs(3 * 3600);
 const IDLE_FOR: Duration = Duration::from_secs(60);
 
 impl Workloads {
-    pub fn repair_settings(&self) -> RepairSettings {
+    pub(crate) fn repair_settings(&self) -> RepairSettings {
         let placeholders = self.has_placeholders.then(|| PlaceholderSettings {
             namespace: PLACEHOLDER_NAMESPACE.into(),
             image: "pause".into(),

@@ -6,7 +6,7 @@ use crate::model::Instant;
 
 /// One API server.
 #[derive(Debug, Default)]
-pub struct ServerReplica {
+pub(crate) struct ServerReplica {
     /// The revision that the watch cache has reached.
     pub applied: u64,
     /// No watch can start before this version.
@@ -19,7 +19,7 @@ pub struct ServerReplica {
 
 /// One line of a watch, as a client reads it.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Line {
+pub(crate) enum Line {
     Upsert(StoredObject),
     Deleted(StoredObject),
     Bookmark {
@@ -38,23 +38,23 @@ pub enum Line {
 
 impl ServerReplica {
     /// Whether the watch cache can still serve a watch that starts at this revision.
-    pub fn remembers(&self, revision: u64) -> bool {
+    pub(crate) fn remembers(&self, revision: u64) -> bool {
         revision >= self.floor
     }
 
     /// Restarts the API server. Its watch cache has the current state and no earlier writes.
-    pub fn restart(&mut self, history: &History) {
+    pub(crate) fn restart(&mut self, history: &History) {
         self.applied = history.revision();
         self.floor = self.applied;
     }
 
     /// Forgets all but the newest `kept` writes.
-    pub fn forget(&mut self, kept: u64) {
+    pub(crate) fn forget(&mut self, kept: u64) {
         self.floor = self.floor.max(self.applied.saturating_sub(kept));
     }
 
     /// Returns the next lines of a watch that has sent everything up to the revision `position`.
-    pub fn lines(&self, history: &History, kind: Kind, position: u64) -> Vec<Line> {
+    pub(crate) fn lines(&self, history: &History, kind: Kind, position: u64) -> Vec<Line> {
         let fresh = self.applied.saturating_sub(position);
         let writes = history.after(position).iter().take(usize::try_from(fresh).unwrap_or(0));
         writes.filter(|write| write.kind == kind).filter_map(shown).collect()

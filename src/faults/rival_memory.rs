@@ -24,7 +24,7 @@ pub(super) struct Rival {
 
 /// A binding of the other scheduler that is in flight.
 #[derive(Clone, Debug)]
-pub struct RivalBinding {
+pub(crate) struct RivalBinding {
     pub pod: PodKey,
     pub uid: Str,
     pub node: Str,

@@ -11,7 +11,7 @@ use crate::framework::ProfileError;
 /// Some seeds with the tenant fault also get a timed run, which measures the delays of other pods
 /// (T1). If the tenant is the only fault, the timed run comes first, so that a rerun with only that
 /// fault reproduces its violation.
-pub fn run(
+pub(crate) fn run(
     setup: Setup<'_>,
     seed: u64,
     scope: &Scope,

@@ -9,13 +9,13 @@ use crate::api;
 use crate::model::{LabelSelector, Labels, PodKey, Quantity, Str};
 
 /// The nodes of a cluster and the pods on them, either in reality or as a process knows them.
-pub struct Scene<'a> {
+pub(crate) struct Scene<'a> {
     pub nodes: &'a BTreeMap<PodKey, Arc<api::Node>>,
     pub placed: Vec<PodOnNode<'a>>,
 }
 
 #[derive(Clone, Copy)]
-pub struct PodOnNode<'a> {
+pub(crate) struct PodOnNode<'a> {
     pub pod: &'a api::Pod,
     pub node: &'a Str,
     /// Whether the scheduler is free to count this pod on the node or not, for example if it is
@@ -25,7 +25,7 @@ pub struct PodOnNode<'a> {
 
 /// Resources that pods request or nodes offer: CPU in millicores, memory in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ResourceSum {
+pub(crate) struct ResourceSum {
     pub cpu: i64,
     pub memory: i64,
     pub pods: i64,
@@ -36,7 +36,7 @@ pub struct ResourceSum {
 const DOUBTFUL_MAX: usize = 4;
 
 impl ResourceSum {
-    pub fn of_pod(pod: &api::Pod) -> Self {
+    pub(crate) fn of_pod(pod: &api::Pod) -> Self {
         let mut room = Self { pods: 1, ..Self::default() };
         for container in &pod.spec.containers {
             room.cpu += milli(container.resources.requests.get("cpu"));
@@ -45,7 +45,7 @@ impl ResourceSum {
         room
     }
 
-    pub fn of_node(node: &api::Node) -> Self {
+    pub(crate) fn of_node(node: &api::Node) -> Self {
         let offered = &node.status.allocatable;
         Self {
             cpu: milli(offered.get("cpu")),
@@ -54,7 +54,7 @@ impl ResourceSum {
         }
     }
 
-    pub fn plus(self, other: Self) -> Self {
+    pub(crate) fn plus(self, other: Self) -> Self {
         Self {
             cpu: self.cpu + other.cpu,
             memory: self.memory + other.memory,
@@ -63,7 +63,7 @@ impl ResourceSum {
     }
 
     /// Returns the larger amount of each resource.
-    pub fn max(self, other: Self) -> Self {
+    pub(crate) fn max(self, other: Self) -> Self {
         Self {
             cpu: self.cpu.max(other.cpu),
             memory: self.memory.max(other.memory),
@@ -71,21 +71,21 @@ impl ResourceSum {
         }
     }
 
-    pub fn fits(self, offered: Self) -> bool {
+    pub(crate) fn fits(self, offered: Self) -> bool {
         self.cpu <= offered.cpu && self.memory <= offered.memory && self.pods <= offered.pods
     }
 }
 
 impl History {
     /// The real, current nodes and the pods on them.
-    pub fn scene(&self) -> Scene<'_> {
+    pub(crate) fn scene(&self) -> Scene<'_> {
         Scene::of(&self.nodes, &self.pods)
     }
 }
 
 impl<'a> Scene<'a> {
     /// Builds a scene from the nodes and from the pods that are bound and not finished.
-    pub fn of(
+    pub(crate) fn of(
         nodes: &'a BTreeMap<PodKey, Arc<api::Node>>,
         pods: &'a BTreeMap<PodKey, Arc<api::Pod>>,
     ) -> Self {
@@ -97,7 +97,11 @@ impl<'a> Scene<'a> {
 
     /// Why the node must not take the pod: the invariant and the reason. Returns None if the pod
     /// fits. The pod itself must not be in `placed`.
-    pub fn refuses(&self, pod: &api::Pod, node_name: &str) -> Option<(&'static str, String)> {
+    pub(crate) fn refuses(
+        &self,
+        pod: &api::Pod,
+        node_name: &str,
+    ) -> Option<(&'static str, String)> {
         let s3 = |reason: String| Some(("S3", reason));
         let Some(node) = self.nodes.get(&PodKey::new("", node_name)) else {
             return s3(format!("there is no node {node_name}"));
@@ -122,7 +126,7 @@ impl<'a> Scene<'a> {
 
     /// Whether the node can take the pod, no matter which of the doubtful pods are counted. Returns
     /// false if there are more than `DOUBTFUL_MAX` of them.
-    pub fn surely_takes(&self, pod: &api::Pod, node_name: &str) -> bool {
+    pub(crate) fn surely_takes(&self, pod: &api::Pod, node_name: &str) -> bool {
         let (doubtful, sure): (Vec<PodOnNode<'_>>, Vec<PodOnNode<'_>>) =
             self.placed.iter().partition(|placed| placed.doubtful);
         let takes = |subset: usize| {
@@ -135,7 +139,7 @@ impl<'a> Scene<'a> {
     }
 
     /// The sum of the requests of the pods on a node, without the doubtful pods.
-    pub fn taken(&self, node: &str) -> ResourceSum {
+    pub(crate) fn taken(&self, node: &str) -> ResourceSum {
         let on = self.placed.iter().filter(|placed| **placed.node == *node && !placed.doubtful);
         on.fold(ResourceSum::default(), |sum, placed| sum.plus(ResourceSum::of_pod(placed.pod)))
     }
@@ -246,21 +250,21 @@ impl<'a> Scene<'a> {
 }
 
 /// Whether a pod has neither succeeded nor failed, so that it takes room if it has a node.
-pub fn holds(pod: &api::Pod) -> bool {
+pub(crate) fn holds(pod: &api::Pod) -> bool {
     !matches!(&*pod.status.phase, "Succeeded" | "Failed")
 }
 
-pub fn is_ready(pod: &api::Pod) -> bool {
+pub(crate) fn is_ready(pod: &api::Pod) -> bool {
     let mut conditions = pod.status.conditions.iter();
     conditions.any(|condition| &*condition.type_ == "Ready" && &*condition.status == "True")
 }
 
-pub fn is_node_ready(node: &api::Node) -> bool {
+pub(crate) fn is_node_ready(node: &api::Node) -> bool {
     node.status.conditions.iter().all(|condition| &*condition.status == "True")
 }
 
 /// Whether a member works: it is ready, is not being deleted, and its node is ready.
-pub fn is_up(pod: &api::Pod, nodes: &BTreeMap<PodKey, Arc<api::Node>>) -> bool {
+pub(crate) fn is_up(pod: &api::Pod, nodes: &BTreeMap<PodKey, Arc<api::Node>>) -> bool {
     let node = nodes.get(&PodKey::new("", pod.spec.node_name.clone()));
     is_ready(pod)
         && pod.metadata.deletion_timestamp.is_none()
@@ -268,7 +272,7 @@ pub fn is_up(pod: &api::Pod, nodes: &BTreeMap<PodKey, Arc<api::Node>>) -> bool {
 }
 
 /// Returns the value of a quantity in thousandths, or 0 for None.
-pub fn milli(amount: Option<&Quantity>) -> i64 {
+pub(crate) fn milli(amount: Option<&Quantity>) -> i64 {
     amount.map_or(0, Quantity::milli_value)
 }
 

@@ -17,7 +17,7 @@ const LINES_MAX: usize = 60;
 
 /// The smallest run that was found.
 #[derive(Clone, Debug)]
-pub struct Small {
+pub(crate) struct Small {
     pub scope: Scope,
     /// How many pods the run has.
     pub pods: usize,
@@ -35,7 +35,7 @@ struct Shrinker<'a> {
 
 /// Searches for a smaller run that breaks the same promise, by leaving out faults and then pods.
 /// Returns None if `outcome` broke no promise, or if a rerun does not break it again.
-pub fn shrink(
+pub(crate) fn shrink(
     setup: Setup<'_>,
     seed: u64,
     repair: bool,

@@ -11,11 +11,10 @@ use super::fault::Fault;
 use super::history::{StoredObject, StoredWrite, Writer};
 use super::quiet::NEXT_VOLUME_WITHIN;
 use super::world::World;
-use crate::api::Kind;
-use crate::api::{self, Object as _, Objects};
+use crate::api::{self, Change, Kind, Object as _, ObjectChange, Objects};
 use crate::framework;
 use crate::model::PodKey;
-use crate::scheduler::{Change, Event, ObjectChange, Outcome};
+use crate::scheduler::{Event, Outcome};
 use crate::sim::volumes::{Order, Storage};
 
 /// How long the volume controller takes to react to a change of a claim, in milliseconds.

@@ -21,7 +21,7 @@ const SLOW_STOP: Duration = Duration::from_secs(30);
 const BACKLOG: usize = 40;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Strain {
+pub(crate) enum Strain {
     /// A quota refuses the replacement pods of members until the faults end.
     FullQuota,
     /// Members terminate slowly and share nodes with pods of a low priority, while pods of a higher

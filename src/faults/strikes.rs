@@ -55,7 +55,7 @@ impl World<'_> {
 
     /// Ends all faults: silent watches break, API servers catch up, clocks run at the true rate,
     /// and paused processes resume.
-    pub fn heal(&mut self) {
+    pub(crate) fn heal(&mut self) {
         self.healed = true;
         self.checker.repair.is_healed = true;
         self.tell(|| "all faults end".to_owned());

@@ -11,14 +11,14 @@ use crate::model::{Instant, PodKey};
 use crate::testing::{PodBuilder, pod};
 
 /// The namespace of the tenant.
-pub const NAMESPACE: &str = "tenant";
+pub(crate) const NAMESPACE: &str = "tenant";
 /// The schedulerName of pods that nobody schedules.
 const NOBODY: &str = "nobody";
 /// The label of pods that have the maximum size, so that the API server refuses writes to them.
 const FULL: &str = "full";
 
 /// How much trouble the tenant causes in ordinary runs.
-pub const AMONG_FAULTS: Scale = Scale {
+pub(crate) const AMONG_FAULTS: Scale = Scale {
     within: Duration::from_secs(200),
     refused: (3, 15),
     slow: (10, 40),
@@ -30,7 +30,7 @@ pub const AMONG_FAULTS: Scale = Scale {
     nodes_max: 12,
 };
 /// How much trouble the tenant causes in the runs that measure the delays of other pods (T1).
-pub const AMONG_TIMED: Scale = Scale {
+pub(crate) const AMONG_TIMED: Scale = Scale {
     within: Duration::from_secs(25),
     refused: (20, 60),
     slow: (150, 250),
@@ -48,7 +48,7 @@ const REMOVED_MS: (u64, u64) = (1_500, 3_000);
 
 /// How much trouble the tenant causes. Each pair is a minimum and a maximum.
 #[derive(Clone, Copy, Debug)]
-pub struct Scale {
+pub(crate) struct Scale {
     /// The tenant creates its pods within this time from the start.
     within: Duration,
     /// How many pods the tenant creates if its webhook refuses bindings (`refused`), and if it
@@ -70,7 +70,7 @@ pub struct Scale {
 
 /// An admission webhook for the bindings of the tenant's pods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Webhook {
+pub(crate) struct Webhook {
     /// Whether the webhook answers slowly and admits some calls. Otherwise it refuses all calls at
     /// once, as a webhook without a server does too.
     pub is_slow: bool,
@@ -80,7 +80,7 @@ pub struct Webhook {
 
 /// What the tenant does in one run.
 #[derive(Clone, Debug)]
-pub struct TenantBehavior {
+pub(crate) struct TenantBehavior {
     pub webhook: Option<Webhook>,
     pub acts: Vec<(Instant, Act)>,
 }
@@ -96,7 +96,7 @@ struct TenantPods<'a> {
 
 impl TenantBehavior {
     /// Generates a random combination of kinds of trouble, with at least one kind.
-    pub fn new(seed: u64, nodes: &[api::Node], scale: &Scale) -> Self {
+    pub(crate) fn new(seed: u64, nodes: &[api::Node], scale: &Scale) -> Self {
         let sorts = [
             TenantPods::webhook,
             TenantPods::full_pods,
@@ -121,18 +121,18 @@ impl TenantBehavior {
 
 /// Whether the pod has the label that makes the simulated API server treat it as an object of the
 /// maximum size, and so refuse writes to it.
-pub fn is_full(pod: &api::Pod) -> bool {
+pub(crate) fn is_full(pod: &api::Pod) -> bool {
     pod.metadata.labels.contains_key(FULL)
 }
 
 /// Whether the pod can never be bound, because it has the maximum size or names a scheduler that
 /// does not exist.
-pub fn is_hopeless(pod: &api::Pod) -> bool {
+pub(crate) fn is_hopeless(pod: &api::Pod) -> bool {
     is_full(pod) || &*pod.spec.scheduler_name == NOBODY
 }
 
 /// Whether an object is a pod that does not belong to the tenant.
-pub fn is_neighbour(object: &StoredObject) -> bool {
+pub(crate) fn is_neighbour(object: &StoredObject) -> bool {
     matches!(object, StoredObject::Pod(pod) if &*pod.metadata.namespace != NAMESPACE)
 }
 

@@ -30,16 +30,16 @@ const NEXT_MS: (u64, u64) = (250, 750);
 const ENDS: Duration = Duration::from_secs(40);
 
 /// The set of faults that contains only the tenant.
-pub const ALONE: FaultSet = FaultSet::NONE.with(Fault::Tenant);
+pub(crate) const ALONE: FaultSet = FaultSet::NONE.with(Fault::Tenant);
 
 /// Whether this seed also measures how much the tenant delays other pods.
-pub fn is_timed(seed: u64, faults: FaultSet) -> bool {
+pub(crate) fn is_timed(seed: u64, faults: FaultSet) -> bool {
     faults == ALONE
         || faults.contains(Fault::Tenant) && Dice::new(seed, "timed").permille(TIMED_PERMILLE)
 }
 
 /// Runs the same cluster without and with the tenant, and compares the delays of the other pods.
-pub fn run(
+pub(crate) fn run(
     setup: Setup<'_>,
     seed: u64,
     scope: &Scope,
@@ -67,7 +67,7 @@ pub fn run(
 
 /// Plans a cluster with room for all pods, one process, and small pods in several namespaces. Adds
 /// the tenant if `faults` includes it.
-pub fn plan(seed: u64, scope: &Scope, faults: FaultSet) -> RunPlan {
+pub(crate) fn plan(seed: u64, scope: &Scope, faults: FaultSet) -> RunPlan {
     let mut dice = Dice::new(seed, "timed plan");
     let nodes: Vec<api::Node> = (0..dice.range(3, 8)).map(roomy).collect();
     let mut acts = Vec::new();

@@ -13,9 +13,9 @@ use crate::testing::storage::{claim, volume};
 use crate::testing::{PodBuilder, node, pod, selector};
 
 /// The namespace of stateless pods. Databases are in `default`.
-pub const STATELESS_NAMESPACE: &str = "web";
+pub(crate) const STATELESS_NAMESPACE: &str = "web";
 /// Annotations that forbid the eviction of a pod.
-pub const DO_NOT_EVICT: [(&str, &str); 2] = [
+pub(crate) const DO_NOT_EVICT: [(&str, &str); 2] = [
     ("cluster-autoscaler.kubernetes.io/safe-to-evict", "false"),
     ("karpenter.sh/do-not-disrupt", "true"),
 ];
@@ -27,13 +27,13 @@ const BACKLOG_PERMILLE: u64 = 250;
 const BACKLOG_PENDING: usize = 6;
 /// The priority of urgent pods, which is higher than that of any member.
 const URGENT: i32 = 1_000;
-pub const NAME: &str = "app.kubernetes.io/name";
-pub const COMPONENT: &str = "app.kubernetes.io/component";
-pub const INSTANCE: &str = "app.kubernetes.io/instance";
+pub(crate) const NAME: &str = "app.kubernetes.io/name";
+pub(crate) const COMPONENT: &str = "app.kubernetes.io/component";
+pub(crate) const INSTANCE: &str = "app.kubernetes.io/instance";
 
 /// The StatefulSets and ReplicaSets of a run.
 #[derive(Clone, Debug, Default)]
-pub struct Workloads {
+pub(crate) struct Workloads {
     pub databases: Vec<TestedDatabase>,
     pub stateless: Vec<StatelessApp>,
     /// Whether placeholder pods are created in the namespace of repair. Otherwise they use the
@@ -48,7 +48,7 @@ pub struct Workloads {
 /// A simulated database: a StatefulSet whose labels match one of Quorate's presets for database
 /// engines.
 #[derive(Clone, Debug)]
-pub struct TestedDatabase {
+pub(crate) struct TestedDatabase {
     pub name: Str,
     pub size: usize,
     /// How many members must be up. With fewer, the database stops.
@@ -66,7 +66,7 @@ pub struct TestedDatabase {
 
 /// Where the members of a database keep their data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Disk {
+pub(crate) enum Disk {
     Network,
     Zonal,
     Local,
@@ -75,7 +75,7 @@ pub enum Disk {
 
 /// A reason why moving a member can harm its database even though all members are ready.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Hazard {
+pub(crate) enum Hazard {
     /// Members have no readiness probe, so they look ready before they work.
     NoProbe,
     /// A member works only some time after it is ready. The StatefulSet says how long.
@@ -87,7 +87,7 @@ pub enum Hazard {
 
 /// A stateless application, which is simulated as a ReplicaSet.
 #[derive(Clone, Debug)]
-pub struct StatelessApp {
+pub(crate) struct StatelessApp {
     pub name: Str,
     /// The `maxUnavailable` of its budget, if it has one.
     pub max_unavailable: Option<usize>,
@@ -113,7 +113,7 @@ type FreeCpu = BTreeMap<Str, i64>;
 
 impl Workloads {
     /// Generates workloads that fit into the room that the `placed` pods leave on the nodes.
-    pub fn new(seed: u64, nodes: &[api::Node], placed: &[api::Pod]) -> Self {
+    pub(crate) fn new(seed: u64, nodes: &[api::Node], placed: &[api::Pod]) -> Self {
         let mut dice = Dice::new(seed, "workloads");
         let mut free: FreeCpu =
             nodes.iter().map(|node| (node.metadata.name.clone(), NODE_MILLI_CPU)).collect();
@@ -154,13 +154,13 @@ impl Workloads {
     }
 
     /// The database to which a pod belongs. Returns None if the pod is not a member.
-    pub fn database_of(&self, pod: &api::Pod) -> Option<&TestedDatabase> {
+    pub(crate) fn database_of(&self, pod: &api::Pod) -> Option<&TestedDatabase> {
         let owner = pod.metadata.controller()?;
         self.databases.iter().find(|database| database.name == owner.name)
     }
 
     /// The stateless application to which a pod belongs, if any.
-    pub fn app_of(&self, pod: &api::Pod) -> Option<&StatelessApp> {
+    pub(crate) fn app_of(&self, pod: &api::Pod) -> Option<&StatelessApp> {
         let owner = pod.metadata.controller()?;
         self.stateless.iter().find(|app| app.name == owner.name)
     }
@@ -168,12 +168,12 @@ impl Workloads {
 
 impl TestedDatabase {
     /// The names of all members, whether they have a pod or not.
-    pub fn member_keys(&self) -> impl Iterator<Item = PodKey> {
+    pub(crate) fn member_keys(&self) -> impl Iterator<Item = PodKey> {
         (0..self.size).map(|ordinal| PodKey::new("default", self.name_of(ordinal)))
     }
 
     /// Builds the pending pod of a member, without a uid.
-    pub fn member(&self, ordinal: usize) -> api::Pod {
+    pub(crate) fn member(&self, ordinal: usize) -> api::Pod {
         let name = self.name_of(ordinal);
         let mut member = self.template.clone();
         if self.class().is_some() {
@@ -187,7 +187,7 @@ impl TestedDatabase {
 
     /// The claim of a member, which is bound if the database exists from the start. Returns None if
     /// the database keeps its data in an `emptyDir`.
-    pub fn claim(&self, ordinal: usize) -> Option<api::PersistentVolumeClaim> {
+    pub(crate) fn claim(&self, ordinal: usize) -> Option<api::PersistentVolumeClaim> {
         let name = self.name_of(ordinal);
         let mut data = claim(&format!("data-{name}")).class(self.class()?);
         if !self.nodes.is_empty() {
@@ -198,7 +198,7 @@ impl TestedDatabase {
 
     /// The volume that a member has from the start. Returns None if the database is created later,
     /// or keeps its data in an `emptyDir`.
-    pub fn volume(&self, ordinal: usize) -> Option<api::PersistentVolume> {
+    pub(crate) fn volume(&self, ordinal: usize) -> Option<api::PersistentVolume> {
         let name = self.name_of(ordinal);
         let labels = &self.nodes.get(ordinal)?.metadata.labels;
         let claim = format!("data-{name}");
@@ -215,7 +215,7 @@ impl TestedDatabase {
         Some(disk.build())
     }
 
-    pub fn stateful_set(&self) -> api::StatefulSet {
+    pub(crate) fn stateful_set(&self) -> api::StatefulSet {
         let mut set = api::StatefulSet {
             metadata: metadata(&self.name, &self.template),
             ..Default::default()
@@ -235,7 +235,7 @@ impl TestedDatabase {
         set
     }
 
-    pub fn budget(&self) -> Option<api::PodDisruptionBudget> {
+    pub(crate) fn budget(&self) -> Option<api::PodDisruptionBudget> {
         self.has_budget.then(|| budget(&self.name, &self.template, 1))
     }
 
@@ -327,11 +327,11 @@ impl TestedDatabase {
 }
 
 impl StatelessApp {
-    pub fn replicas(&self) -> usize {
+    pub(crate) fn replicas(&self) -> usize {
         self.nodes.len() + self.backlog
     }
 
-    pub fn replica_set(&self) -> api::ReplicaSet {
+    pub(crate) fn replica_set(&self) -> api::ReplicaSet {
         let mut set = api::ReplicaSet {
             metadata: metadata(&self.name, &self.template),
             ..Default::default()
@@ -342,7 +342,7 @@ impl StatelessApp {
         set
     }
 
-    pub fn budget(&self) -> Option<api::PodDisruptionBudget> {
+    pub(crate) fn budget(&self) -> Option<api::PodDisruptionBudget> {
         Some(budget(&self.name, &self.template, self.max_unavailable?))
     }
 
@@ -392,7 +392,7 @@ impl Engine {
 }
 
 /// Generates two or three nodes for each zone. Most clusters have three zones.
-pub fn nodes(dice: &mut Dice) -> Vec<api::Node> {
+pub(crate) fn nodes(dice: &mut Dice) -> Vec<api::Node> {
     let zones = *dice.pick(&[2, 3, 3, 3, 3, 3, 3, 4]).unwrap_or(&3);
     let count = dice.range(2 * zones, 3 * zones);
     (0..count)
@@ -401,7 +401,7 @@ pub fn nodes(dice: &mut Dice) -> Vec<api::Node> {
 }
 
 /// Generates three to five nodes without zones, as in one server room.
-pub fn hosts(dice: &mut Dice) -> Vec<api::Node> {
+pub(crate) fn hosts(dice: &mut Dice) -> Vec<api::Node> {
     let host = |number| {
         let mut node = new_node(&format!("node-{number}"), "");
         node.metadata.labels = [(HOST, &*node.metadata.name)].into_iter().collect();
@@ -410,11 +410,11 @@ pub fn hosts(dice: &mut Dice) -> Vec<api::Node> {
     (0..dice.range(3, 5)).map(host).collect()
 }
 
-pub fn has_zones(nodes: &[api::Node]) -> bool {
+pub(crate) fn has_zones(nodes: &[api::Node]) -> bool {
     nodes.iter().any(|node| node.metadata.labels.contains_key(ZONE))
 }
 
-pub fn new_node(name: &str, zone: &str) -> api::Node {
+pub(crate) fn new_node(name: &str, zone: &str) -> api::Node {
     let ready =
         api::NodeCondition { type_: "Ready".into(), status: "True".into(), ..Default::default() };
     node(name)
@@ -426,7 +426,7 @@ pub fn new_node(name: &str, zone: &str) -> api::Node {
 }
 
 /// A few pods without a controller, which preempt others if they must.
-pub fn urgent_pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<RelatedPods> {
+pub(crate) fn urgent_pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<RelatedPods> {
     let mut all = Vec::new();
     for number in 0..dice.range(1, 5) {
         let name = format!("urgent-{number}");
@@ -438,7 +438,7 @@ pub fn urgent_pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<RelatedPods> {
 }
 
 /// A pod with a higher priority than any member. With a `node`, it can run only there.
-pub fn urgent_pod(name: &str, milli_cpu: u64, node: Option<&str>) -> api::Pod {
+pub(crate) fn urgent_pod(name: &str, milli_cpu: u64, node: Option<&str>) -> api::Pod {
     let selected = node.map(|node| (HOST, node));
     sized(name, milli_cpu)
         .uid(&format!("{name}.0"))
@@ -537,7 +537,7 @@ mod tests {
                     objects.pods.push(member);
                 }
 
-                let snapshot = picture(&objects, objects.pods.iter());
+                let snapshot = picture(&objects, objects.pods.iter(), &Default::default());
                 let view = snapshot.view();
                 let domains = FailureDomains::of(&view, &Topology::default());
                 let cluster =

@@ -9,12 +9,9 @@ use rustc_hash::FxHashMap;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::checker::{Checker, PostId, Wanted};
-use super::clock::date_of;
-use super::clock::{RIGHT, SkewedClock};
+use super::clock::{RIGHT, SkewedClock, date_of};
 use super::dice::Dice;
-use super::events::Admission;
-use super::events::Stream;
-use super::events::{Who, WorldEvent};
+use super::events::{Admission, Stream, Who, WorldEvent};
 use super::extender::ExtenderModel;
 use super::fault::{FAULTS, Fault, Injected};
 use super::history::{History, StoredObject, Writer};
@@ -44,7 +41,7 @@ const TURN_MICROS: (u64, u64) = (50, 3_000);
 
 /// The configuration and the plugins from which each simulated process builds its scheduler.
 #[derive(Clone, Copy)]
-pub struct Setup<'a> {
+pub(crate) struct Setup<'a> {
     pub configuration: &'a EffectiveConfiguration,
     pub registry: &'a Registry,
 }
@@ -55,7 +52,7 @@ impl Setup<'_> {
     }
 }
 
-pub struct World<'a> {
+pub(crate) struct World<'a> {
     pub(super) setup: Setup<'a>,
     pub(super) plan: RunPlan,
     pub(super) now: Instant,
@@ -149,7 +146,7 @@ pub(super) struct WorldDice {
 }
 
 impl<'a> World<'a> {
-    pub fn new(setup: Setup<'a>, plan: RunPlan, traced: bool) -> Result<Self, ProfileError> {
+    pub(crate) fn new(setup: Setup<'a>, plan: RunPlan, traced: bool) -> Result<Self, ProfileError> {
         let seed = plan.seed;
         let faults = FAULTS.iter().map(|(_, name, _)| Dice::new(seed, &format!("world {name}")));
         let dice = WorldDice {
@@ -206,7 +203,7 @@ impl<'a> World<'a> {
     }
 
     /// Runs until a time, or until a promise is broken.
-    pub fn run_until(&mut self, end: Instant) -> Result<(), ProfileError> {
+    pub(crate) fn run_until(&mut self, end: Instant) -> Result<(), ProfileError> {
         while self.checker.broken.is_none() {
             let Some((at, what)) = self.under_way.pop_due(end) else {
                 self.now = self.now.max(end);
@@ -219,7 +216,7 @@ impl<'a> World<'a> {
     }
 
     /// Returns a hash of all writes, and of the decisions of the processes that run now.
-    pub fn hash(&self) -> String {
+    pub(crate) fn hash(&self) -> String {
         let mut hash = self.hash.clone();
         for host in self.seats.iter().filter_map(|seat| seat.host.as_ref()) {
             hash.update(host.process.scheduler().decisions_hash().as_bytes());
@@ -228,7 +225,7 @@ impl<'a> World<'a> {
     }
 
     /// Takes the lines that describe what has happened. Empty unless tracing is on.
-    pub fn trace(&mut self) -> Vec<String> {
+    pub(crate) fn trace(&mut self) -> Vec<String> {
         self.trace.take().unwrap_or_default()
     }
 

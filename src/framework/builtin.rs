@@ -9,18 +9,18 @@ use crate::api::{DEFAULT_SCHEDULER, Pod};
 use crate::model::all_of;
 
 /// The pod needs something that is not supported yet.
-pub const UNSUPPORTED_FIELDS: &str = "UnsupportedFields";
+pub(crate) const UNSUPPORTED_FIELDS: &str = "UnsupportedFields";
 /// Nodes are reserved for pods of equal or higher priority.
-pub const NOMINATED_PODS: &str = "NominatedPods";
+pub(crate) const NOMINATED_PODS: &str = "NominatedPods";
 
 /// A scheduler extender has refused nodes, or has failed.
 pub(crate) const EXTENDERS: &str = "Extenders";
 
 /// The PodGroup of the pod keeps it pending.
-pub const GANG_SCHEDULING: &str = "GangScheduling";
+pub(crate) const GANG_SCHEDULING: &str = "GangScheduling";
 
 /// Pods are being evicted for the pod. Only the end of this wakes it.
-pub const PREEMPTION: &str = "DefaultPreemption";
+pub(crate) const PREEMPTION: &str = "DefaultPreemption";
 
 /// So many nodes and pods are named in a sentence.
 const NAMED_MAX: usize = 3;

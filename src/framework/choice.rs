@@ -7,7 +7,7 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// The node of the highest total. Among equals a hash of seed, pod and node decides, so that the
 /// order in which nodes were seen never does.
-pub fn best(
+pub(crate) fn best(
     nodes: &[NodeIndex],
     totals: &[i64],
     view: &View<'_>,
@@ -50,7 +50,7 @@ pub(crate) fn favourites_among(
 }
 
 /// The nodes of the highest total.
-pub fn highest(nodes: &[NodeIndex], totals: &[i64]) -> Vec<NodeIndex> {
+pub(crate) fn highest(nodes: &[NodeIndex], totals: &[i64]) -> Vec<NodeIndex> {
     let mut highest = i64::MIN;
     let mut tied = nodes.to_vec();
     let mut count = 0;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::refusals::Refusals;
-use super::status::{Code, Status};
+use super::status::Status;
 use crate::model::Str;
 
 /// The message without nodes.
@@ -80,13 +80,6 @@ impl Diagnosis {
             }
         }
         rows
-    }
-
-    /// Whether preemption may help on a node.
-    pub fn may_preempt(&self) -> bool {
-        let statuses = self.refusals.iter().flat_map(|(_, refusals)| refusals.counts());
-        let rejected = self.rejected.iter().map(|(_, status)| status.code);
-        statuses.map(|(status, _)| status.code).chain(rejected).any(|c| c == Code::Unschedulable)
     }
 
     fn reasons(&self) -> BTreeMap<Str, usize> {

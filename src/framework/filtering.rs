@@ -15,14 +15,14 @@ use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
 /// The result of all filters.
 #[derive(Debug, Default)]
-pub struct Filtered {
+pub(crate) struct Filtered {
     /// The nodes on which the pod fits, in ascending order.
     pub feasible: Vec<NodeIndex>,
     pub diagnosis: Diagnosis,
 }
 
 /// The prepared filters, in order.
-pub struct PreparedFilters<'a> {
+pub(crate) struct PreparedFilters<'a> {
     pub(super) filters: Vec<(usize, Box<dyn Filter + 'a>)>,
     /// The only nodes that can fit, and the plugins that decided this.
     pub narrowed: Option<BTreeSet<Str>>,
@@ -33,7 +33,7 @@ pub struct PreparedFilters<'a> {
 
 impl Framework {
     /// The nodes on which the pod fits.
-    pub fn filter(&self, pod: &PodInfo, view: &View<'_>) -> Result<Filtered, CycleError> {
+    pub(crate) fn filter(&self, pod: &PodInfo, view: &View<'_>) -> Result<Filtered, CycleError> {
         self.filter_among(pod, view, view.nodes().present())
     }
 
@@ -116,7 +116,7 @@ impl Framework {
     }
 
     /// Whether the pod fits on this node.
-    pub fn fits(&self, pod: &PodInfo, view: &View<'_>, node: NodeIndex) -> bool {
+    pub(crate) fn fits(&self, pod: &PodInfo, view: &View<'_>, node: NodeIndex) -> bool {
         let Some((prepared, mut alone)) = self.prepare_for(pod, view, node) else { return false };
         let run = self.run_filters(pod, view, &prepared, &mut alone, &mut self.no_refusals());
         run.is_ok() && !alone.is_empty()
@@ -137,7 +137,7 @@ impl Framework {
     }
 
     /// Prepares all filters, like PreFilter in kube-scheduler.
-    pub fn prepare_filters<'a>(
+    pub(crate) fn prepare_filters<'a>(
         &'a self,
         pod: &'a PodInfo,
         view: &'a View<'a>,
@@ -184,7 +184,7 @@ impl Framework {
     /// The result of each filter for each node, without the other filters and without nominated
     /// pods.
     /// That there is a better node is no reason to refuse one then.
-    pub fn each_filter(
+    pub(crate) fn each_filter(
         &self,
         prepared: &PreparedFilters<'_>,
         nodes: &NodeSet,
@@ -206,7 +206,7 @@ impl Framework {
 
     /// The first filter that rejects each of these nodes, even if the pod is limited to other
     /// nodes.
-    pub fn first_refusals(
+    pub(crate) fn first_refusals(
         &self,
         pod: &PodInfo,
         view: &View<'_>,
@@ -344,7 +344,7 @@ impl<'a> PreparedFilters<'a> {
     }
 
     /// Keeps only the nodes that can fit.
-    pub fn narrow(&self, view: &View<'_>, nodes: &mut NodeSet) {
+    pub(crate) fn narrow(&self, view: &View<'_>, nodes: &mut NodeSet) {
         if let Some(names) = &self.narrowed {
             let named = names.iter().filter_map(|name| view.nodes().find(name));
             nodes.intersect_with(&named.collect());

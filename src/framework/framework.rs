@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::advice::{Advice, BlockedPod, Proposal};
+use super::advice::{BlockedPod, Proposal};
 use super::attempt::{CycleError, contained};
 use super::extenders::ExtenderFilter;
 use super::plugin::{
@@ -69,23 +69,18 @@ impl Framework {
     }
 
     /// What the filter plugin of this name checks, such as taints or volumes.
-    pub fn subject(&self, plugin: &Str) -> Subject {
+    pub(crate) fn subject(&self, plugin: &Str) -> Subject {
         let mut filters = self.filters.iter();
         filters.find(|(name, _)| name == plugin).map_or(Subject::Other, |(_, one)| one.subject())
     }
 
     /// The name of the first filter plugin that checks this subject.
-    pub fn plugin_about(&self, subject: Subject) -> Option<&Str> {
+    pub(crate) fn plugin_about(&self, subject: Subject) -> Option<&Str> {
         self.filters.iter().find(|(_, one)| one.subject() == subject).map(|(name, _)| name)
     }
 
-    /// The advice of this plugin for a pod that it keeps pending. Changes that would not help are
-    /// left out.
-    pub fn advice(&self, plugin: &Str, blocked: &BlockedPod<'_>) -> Vec<Advice> {
-        self.proposals(plugin, blocked).into_iter().map(Advice::from).collect()
-    }
-
-    /// Like [`Self::advice`], with the steps that carry out each piece of advice.
+    /// The advice of this plugin for a pod that it keeps pending, with the steps that carry it
+    /// out. Changes that would not help are left out.
     pub(crate) fn proposals(&self, plugin: &Str, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         let filters = self.filters.iter().filter(|(name, _)| name == plugin);
         let filters = filters.map(|(name, one)| contained(name, || one.proposals(blocked)));
@@ -161,20 +156,20 @@ impl Framework {
     }
 
     /// The plugin that keeps the pod out of the queue, if any.
-    pub fn pre_enqueue(&self, pod: &PodInfo) -> Option<(Str, Status)> {
+    pub(crate) fn pre_enqueue(&self, pod: &PodInfo) -> Option<(Str, Status)> {
         self.pre_enqueue.iter().find_map(|(name, plugin)| {
             let status = contained(name, || plugin.pre_enqueue(pod)).unwrap_or_else(Status::from);
             (!status.is_success()).then(|| (name.clone(), status))
         })
     }
 
-    pub fn queue_sort(&self) -> &Arc<dyn QueueSortPlugin> {
+    pub(crate) fn queue_sort(&self) -> &Arc<dyn QueueSortPlugin> {
         &self.queue_sort
     }
 
     /// What to do for the claims of a pod that goes to this node. The node has passed the filters
     /// for this view.
-    pub fn reserve(
+    pub(crate) fn reserve(
         &self,
         pod: &PodInfo,
         view: &View<'_>,
@@ -190,7 +185,7 @@ impl Framework {
 
     /// The progress of preparing a binding. The first plugin that is not done decides the next
     /// step.
-    pub fn pre_bind(
+    pub(crate) fn pre_bind(
         &self,
         pod: &PodInfo,
         node: &Str,
@@ -210,18 +205,18 @@ impl Framework {
     }
 
     /// The name of the plugin that binds pods.
-    pub fn bind_plugin(&self) -> &str {
+    pub(crate) fn bind_plugin(&self) -> &str {
         &self.bind.0
     }
 
     /// The content of the binding of the pod to the node.
-    pub fn binding(&self, pod: &PodInfo, node: &Str) -> Result<Binding, CycleError> {
+    pub(crate) fn binding(&self, pod: &PodInfo, node: &Str) -> Result<Binding, CycleError> {
         let (name, plugin) = &self.bind;
         contained(name, || plugin.binding(pod, node))
     }
 
     /// Whether an event may help any of the pods that these plugins have rejected.
-    pub fn may_help(&self, rejectors: &BTreeSet<Str>, event: &ClusterEvent<'_>) -> bool {
+    pub(crate) fn may_help(&self, rejectors: &BTreeSet<Str>, event: &ClusterEvent<'_>) -> bool {
         let mut rejecting = self.filters.iter().filter(|(name, _)| rejectors.contains(name));
         rejectors.is_empty()
             || self.helps_preemption(rejectors, event)
@@ -239,7 +234,12 @@ impl Framework {
     }
 
     /// Whether an event may help a pod that these plugins have rejected.
-    pub fn hint(&self, rejectors: &BTreeSet<Str>, pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
+    pub(crate) fn hint(
+        &self,
+        rejectors: &BTreeSet<Str>,
+        pod: &PodInfo,
+        event: &ClusterEvent<'_>,
+    ) -> Hint {
         if rejectors.is_empty() {
             // No plugin rejected the pod, as in a cluster without nodes, so any event may help.
             return Hint::Queue;

@@ -11,7 +11,7 @@ pub(super) fn merge_patch<T: Serialize>(old: &T, new: &T) -> Option<Value> {
 }
 
 /// An object after a patch.
-pub fn merged(object: &Value, patch: &Value) -> Value {
+pub(crate) fn merged(object: &Value, patch: &Value) -> Value {
     let Value::Object(changes) = patch else { return patch.clone() };
     let mut fields = object.as_object().cloned().unwrap_or_default();
     for (key, change) in changes {

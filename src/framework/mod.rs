@@ -6,7 +6,6 @@ mod attempt;
 mod builtin;
 pub(crate) mod choice;
 mod cluster_event;
-mod deprecated;
 mod diagnosis;
 mod extenders;
 mod filtering;
@@ -26,35 +25,34 @@ mod status;
 mod tests;
 mod unsupported;
 
-pub(crate) use advice::NewNode;
-pub use advice::{Advice, BlockedPod, Effort, Proposal};
+pub use advice::{Advice, BlockedPod, Effort};
+pub(crate) use advice::{NewNode, Proposal};
 pub(crate) use advice_steps::{clear_away, command_line, describe, describe_node, move_off};
-pub use attempt::CycleError;
-pub(crate) use builtin::EXTENDERS;
-pub use builtin::{GANG_SCHEDULING, NOMINATED_PODS, PREEMPTION, UNSUPPORTED_FIELDS};
-pub use cluster_event::{ChangedObject, ClusterEvent, Hint, StorageEvent};
-#[allow(deprecated, reason = "older plugins import them from here")]
-pub use deprecated::{
-    BINDING_REJECTED, Change, NodePlugin, POD_CONDITIONS_MAX, RESTING_NODES, Ready,
+pub(crate) use attempt::CycleError;
+pub(crate) use builtin::{
+    EXTENDERS, GANG_SCHEDULING, NOMINATED_PODS, PREEMPTION, UNSUPPORTED_FIELDS,
 };
-pub use diagnosis::Diagnosis;
-pub use filtering::{Filtered, PreparedFilters};
-pub use framework::{Framework, ProfileError};
-pub use merge_patch::merged;
-pub(crate) use normalize::rescale;
-pub use normalize::{Normalize, min_and_max};
+pub(crate) use cluster_event::{ChangedObject, StorageEvent};
+pub use cluster_event::{ClusterEvent, Hint};
+pub(crate) use diagnosis::Diagnosis;
+pub(crate) use filtering::Filtered;
+pub use framework::Framework;
+pub(crate) use framework::ProfileError;
+pub(crate) use merge_patch::merged;
+pub use normalize::Normalize;
+pub(crate) use normalize::{min_and_max, rescale};
 pub use plugin::{
-    BetterNodes, BindPlugin, Binding, Filter, PreBindPlugin, PreEnqueuePlugin, Prepared, Progress,
-    QueueSortPlugin, ReadyFilter, ReservePlugin, SCORE_MAX, SaferPlaces, Score, ScoreRole,
-    SetPlugin, Subject, Write,
+    BindPlugin, Binding, Filter, PreEnqueuePlugin, Prepared, QueueSortPlugin, ReadyFilter,
+    SCORE_MAX, Score, ScoreRole, SetPlugin,
 };
-pub use post_filter::{
+pub(crate) use plugin::{PreBindPlugin, Progress, ReservePlugin, SaferPlaces, Subject, Write};
+pub(crate) use post_filter::{
     Candidate, FailedAttempt, KnownEvictions, PostFilterPlugin, PostFiltered, Protection,
     VictimPlugin,
 };
-pub use refusals::{Refusals, StatusId};
+pub use refusals::Refusals;
+pub(crate) use refusals::StatusId;
 pub use registry::{ArgsError, Instance, Registration, Registry, decode_args};
-pub use scoring::{BriefColumn, Keep, ScoreColumn};
+pub(crate) use scoring::{BriefColumn, Keep};
 pub use status::{Code, Status};
-pub(crate) use unsupported::extender_resource;
-pub use unsupported::{Unsupported, unsupported, unsupported_field};
+pub(crate) use unsupported::{Unsupported, extender_resource, unsupported, unsupported_field};

@@ -27,7 +27,7 @@ impl Normalize {
 }
 
 /// The lowest and the highest score; both are 0 if there are no scores.
-pub fn min_and_max(scores: &[i64]) -> (i64, i64) {
+pub(crate) fn min_and_max(scores: &[i64]) -> (i64, i64) {
     let first = scores.first().copied().unwrap_or(0);
     scores.iter().fold((first, first), |(min, max), score| (min.min(*score), max.max(*score)))
 }

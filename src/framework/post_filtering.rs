@@ -20,7 +20,7 @@ struct Relevant<'a> {
 impl Framework {
     /// Looks for room for a pod that fits on no node. None if the profile does not do this, or if
     /// the pod was rejected before any node was checked.
-    pub fn post_filter(
+    pub(crate) fn post_filter(
         &self,
         pod: &PodInfo,
         view: &View<'_>,
@@ -84,7 +84,12 @@ impl Framework {
     }
 
     /// Whether the pod would fit on this node if all pods of lower priority left it.
-    pub fn fits_after_evictions(&self, pod: &PodInfo, view: &View<'_>, node: NodeIndex) -> bool {
+    pub(crate) fn fits_after_evictions(
+        &self,
+        pod: &PodInfo,
+        view: &View<'_>,
+        node: NodeIndex,
+    ) -> bool {
         let Some((prepared, _)) = self.prepare_for(pod, view, node) else { return false };
         let lower = view.pods_on(node).filter(|p| p.template.priority < pod.template.priority);
         let lower: Vec<_> = lower.cloned().collect();

@@ -3,7 +3,7 @@
 use super::attempt::contained;
 use super::diagnosis::Diagnosis;
 use super::framework::Framework;
-use super::plugin::{BetterNodes, SaferPlaces};
+use super::plugin::SaferPlaces;
 use crate::model::Str;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
@@ -24,20 +24,6 @@ impl Framework {
             let safer = contained(name, || plugin.safer_places(pod, view, node, away));
             Some((name.clone(), safer.ok().flatten()?))
         })
-    }
-
-    /// Nodes that are unavailable now and better than `node`, so that the pod should wait for them,
-    /// with the plugin that decided this.
-    pub fn better_nodes(
-        &self,
-        pod: &PodInfo,
-        view: &View<'_>,
-        node: NodeIndex,
-        away: &NodeSet,
-    ) -> Option<(Str, BetterNodes)> {
-        let (plugin, safer) = self.safer_places(pod, view, node, away)?;
-        let nodes: NodeSet = safer.out_of_reach.intersection(away).collect();
-        (!nodes.is_empty()).then_some((plugin, BetterNodes { nodes, patience: safer.patience }))
     }
 
     /// Those of the nodes that lack only room for the pod. One of them is proven to take it once

@@ -37,7 +37,7 @@ const STEPS: [(&[ScoreRole], i64); 5] = [
 
 /// The scores of one plugin for the feasible nodes.
 #[derive(Clone, Debug)]
-pub struct ScoreColumn {
+pub(crate) struct ScoreColumn {
     pub plugin: Str,
     pub raw: Vec<i64>,
     /// From 0 to 100, before the weight.
@@ -46,7 +46,7 @@ pub struct ScoreColumn {
 
 /// Which scores are kept besides their sums.
 #[derive(Debug)]
-pub enum Keep<'a> {
+pub(crate) enum Keep<'a> {
     Nothing,
     /// Only what is needed to report the score of each plugin for a node.
     Brief(&'a mut Vec<BriefColumn>),
@@ -55,7 +55,7 @@ pub enum Keep<'a> {
 
 /// The scores of a plugin with one byte per node, because each decision of the daemon keeps some.
 #[derive(Clone, Debug)]
-pub struct BriefColumn {
+pub(crate) struct BriefColumn {
     pub plugin: Str,
     weight: i64,
     scores: BriefScores,
@@ -101,7 +101,7 @@ impl BriefColumn {
     }
 
     /// What the plugin added to the total of a node, given by its index.
-    pub fn at(&self, place: usize) -> i64 {
+    pub(crate) fn at(&self, place: usize) -> i64 {
         let score = match &self.scores {
             BriefScores::Same(score) => *score,
             BriefScores::Each(scores) => scores.get(place).copied().unwrap_or(0),
@@ -138,7 +138,7 @@ impl Keep<'_> {
 impl Framework {
     /// The weighted sums of all scores, in the order of `nodes`. [`ScoreRole`] says which nodes a
     /// plugin scores.
-    pub fn score(
+    pub(crate) fn score(
         &self,
         pod: &PodInfo,
         view: &View<'_>,

@@ -421,7 +421,10 @@ fn an_unsupported_field_keeps_the_pod_pending_in_every_profile() {
     let snapshot = cluster();
     let view = snapshot.view();
     let filtered = framework.filter(&waiting, &view).unwrap();
-    assert!(!filtered.diagnosis.may_preempt());
+    assert_eq!(
+        filtered.diagnosis.rejected.as_ref().unwrap().1.code,
+        Code::UnschedulableAndUnresolvable
+    );
     assert_eq!(filtered.diagnosis.by_plugin(), [("UnsupportedFields".into(), reason.into(), 3)]);
     let node = view.nodes().present().iter().next().unwrap();
     assert!(!framework.fits(&waiting, &view, node));

@@ -13,18 +13,18 @@ const EXTENDER_RESOURCES: [&str; 2] = ["topolvm.io/capacity", "topolvm.cybozu.co
 
 /// A field of a pod that affects scheduling and is not supported yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unsupported<'a> {
+pub(crate) enum Unsupported<'a> {
     /// The name of a resource claim.
     ResourceClaim(&'a str),
 }
 
 /// The first unsupported field of a spec.
-pub fn unsupported(spec: &api::PodSpec) -> Option<Unsupported<'_>> {
+pub(crate) fn unsupported(spec: &api::PodSpec) -> Option<Unsupported<'_>> {
     spec.resource_claims.first().map(|claim| Unsupported::ResourceClaim(&claim.name))
 }
 
 /// The first unsupported field of a spec, and why it is not supported.
-pub fn unsupported_field(spec: &api::PodSpec) -> Option<String> {
+pub(crate) fn unsupported_field(spec: &api::PodSpec) -> Option<String> {
     unsupported(spec).map(|field| field.to_string()).or_else(|| {
         let path = spec.unknown_field.as_ref()?;
         Some(format!("{path}: this version of Quorate does not know the field"))

@@ -11,9 +11,9 @@ use crate::model::{LabelSelector, LabelSelectorRequirement, Str};
 
 /// The key and the value of the namespace label that turns the admission policies on for a
 /// namespace.
-pub const NAMESPACE_LABEL: (&str, &str) = ("quorate.dev/schedule", "enabled");
+pub(crate) const NAMESPACE_LABEL: (&str, &str) = ("quorate.dev/schedule", "enabled");
 /// The admission policies do not change pods that have this label, whatever its value.
-pub const BREAK_GLASS_LABEL: &str = "quorate.dev/break-glass";
+pub(crate) const BREAK_GLASS_LABEL: &str = "quorate.dev/break-glass";
 
 /// The changes that the admission policies make to a new pod.
 #[derive(Clone, Debug, PartialEq, Eq)]

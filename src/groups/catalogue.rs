@@ -522,6 +522,6 @@ fn first_ordinal(candidate: MemberCandidate<'_>) -> u32 {
 
 /// Returns the number after the last hyphen of a pod's name, such as 2 for `db-2`. Returns None if
 /// the name does not end with a hyphen and a number.
-pub fn ordinal(name: &str) -> Option<u32> {
+pub(crate) fn ordinal(name: &str) -> Option<u32> {
     name.rsplit_once('-')?.1.parse().ok()
 }

@@ -102,7 +102,7 @@ pub(super) fn guesses(candidate: MemberCandidate<'_>) -> Vec<Guess> {
 impl Guess {
     /// Returns a group that is based only on the pod's owners, or on its name if it has none. It is
     /// used for pods that a policy selects, but that do not look like a database.
-    pub fn of_owner(candidate: MemberCandidate<'_>) -> Self {
+    pub(crate) fn of_owner(candidate: MemberCandidate<'_>) -> Self {
         let controller = candidate.owner().map(|owner| owner.kind.clone()).unwrap_or_default();
         Self { cluster: database_name(candidate), part: "".into(), controller, voter: true }
     }

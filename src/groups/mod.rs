@@ -10,7 +10,7 @@
 //! an operator or chart), or from the database *engine* that its image shows. If none of these
 //! knows the pod, its group is guessed from its owners and labels.
 
-pub mod admission;
+pub(crate) mod admission;
 mod candidate;
 mod catalogue;
 mod claims;
@@ -25,7 +25,7 @@ mod names;
 mod need;
 mod order;
 mod peculiar;
-pub mod permissions;
+pub(crate) mod permissions;
 mod policy;
 mod preset;
 mod presets;
@@ -38,45 +38,38 @@ mod terms;
 #[cfg(test)]
 mod tests;
 
-pub use candidate::MemberCandidate;
-pub use catalogue::{Catalogue, ordinal};
-pub(crate) use claims::without_numbers;
-pub use claims::{ClaimSet, Claimed, ClaimedMember};
-pub use copies::Copies;
-pub(crate) use definition::PATIENCE_DEFAULT;
-pub use definition::{
-    CopiesFrom, CopyUnit, Definition, InitialPrimary, ResourceKind, Role, SizeField, Source,
-    Synchronous,
+pub(crate) use candidate::MemberCandidate;
+pub use catalogue::Catalogue;
+pub(crate) use catalogue::ordinal;
+pub(crate) use claims::{ClaimSet, Claimed, ClaimedMember, without_numbers};
+pub(crate) use definition::{
+    CopiesFrom, CopyUnit, Definition, InitialPrimary, PATIENCE_DEFAULT, ResourceKind, Role,
+    SizeField, Source, Synchronous,
 };
-pub use election::{Election, SwitchedElection};
+pub(crate) use election::Election;
 pub(crate) use engines::{Address, Check, ENGINES, Engine, InContainer, SENTINELS, Software};
-pub use evidence::{Verification, VerifiedBy};
+pub(crate) use evidence::VerifiedBy;
 pub(crate) use guess::is_set_of_arbiters;
-pub use membership::{GroupKey, Membership, Primary};
+pub(crate) use membership::{GroupKey, Membership, Primary};
 pub(crate) use names::{is_kind_of_servers, is_known_kind, suggests_database};
 pub(crate) use order::predecessors;
-pub use policy::{LEVELS_MAX, MEMBERS_MAX, PolicyError};
-pub use preset::{
-    DeclaringResource, OwnerKind, PartSize, Preset, PresetError, PresetPart, SchedulerField,
-};
+pub(crate) use policy::{MEMBERS_MAX, PolicyError};
+pub use preset::Preset;
+pub(crate) use preset::{DeclaringResource, PresetError, PresetPart, SchedulerField};
 pub(crate) use presets::Presets;
 pub use presets::{built_in, built_in_catalogue, file};
-pub use remedy::{
-    CaughtUp, HostSwitch, Inherited, OwnedBudget, PLACEHOLDERS, PresetRemedy, RemedyObject,
-    Replacement, Setting,
+pub(crate) use remedy::{
+    HostSwitch, Inherited, MemberSelector, OwnedBudget, PLACEHOLDERS, PREFERRED, PresetRemedy,
+    REQUIRED, RemedyObject, ReplaceAction, Replacement, Setting,
 };
-pub(crate) use remedy::{MemberSelector, PREFERRED, REQUIRED, ReplaceAction};
-pub use restart::Restart;
+pub(crate) use restart::Restart;
 pub(crate) use roles::{
     Client, Control, ETCD, ETCDCTL, IS_NOT_PAUSED, PATRONI, PATRONI_SHELL, Question, REDIS_CLUSTER,
     Roles, Seat, Vacancy,
 };
-pub use rule::{Rule, RuleError};
+pub(crate) use rule::Rule;
 pub(crate) use siblings::{Family, Tie};
-pub(crate) use terms::{Applies, Backend, Counting};
-pub use terms::{Fact, Origin, Outage};
+pub(crate) use terms::{Applies, Backend, Counting, Fact, Origin, Outage};
 
-pub use crate::api::{
-    ClusterPlacementPolicy, LevelRule, Mode, PlacementPolicy, PlacementPolicySpec, PolicyKeys,
-    Preemption, Primaries,
-};
+#[cfg(test)]
+pub(crate) use self::policy::LEVELS_MAX;

@@ -30,7 +30,7 @@ pub(crate) struct Need {
 }
 
 impl Need {
-    pub fn main(name: &str, rule: Rule, why: &'static str) -> Self {
+    pub(crate) fn main(name: &str, rule: Rule, why: &'static str) -> Self {
         Self {
             name: name.into(),
             is_main: true,
@@ -47,45 +47,45 @@ impl Need {
     }
 
     /// Creates an additional requirement, which applies beside the pod's main one.
-    pub fn further(name: &str, rule: Rule, why: &'static str) -> Self {
+    pub(crate) fn further(name: &str, rule: Rule, why: &'static str) -> Self {
         Self::main(name, rule, why).into_further()
     }
 
-    pub fn into_further(mut self) -> Self {
+    pub(crate) fn into_further(mut self) -> Self {
         self.is_main = false;
         self.terms.applies = Applies::UnlessImplied;
         self
     }
 
     /// Marks a restart of these members as harmless, whatever the engine's usual restart risk is.
-    pub fn restarting_harmlessly(mut self) -> Self {
+    pub(crate) fn restarting_harmlessly(mut self) -> Self {
         self.terms.restart = Some(Restart::Harmless);
         self
     }
 
-    pub fn led_by_first(self) -> Self {
+    pub(crate) fn led_by_first(self) -> Self {
         Self { is_led_by_first: true, ..self }
     }
 
     /// Adds a fact that the rule depends on. If the fact is unknown, the rule becomes a guess.
-    pub fn with(mut self, fact: Fact) -> Self {
+    pub(crate) fn with(mut self, fact: Fact) -> Self {
         self.is_guess |= fact.origin == Origin::Unknown;
         self.terms.facts.push(fact);
         self
     }
 
-    pub fn assuming(self, text: &str) -> Self {
+    pub(crate) fn assuming(self, text: &str) -> Self {
         self.with(Fact::assumed(text))
     }
 
     /// Adds an assumption that is often wrong, and marks the rule as a guess.
-    pub fn guessing(self, text: &str) -> Self {
+    pub(crate) fn guessing(self, text: &str) -> Self {
         Self { is_guess: true, ..self.assuming(text) }
     }
 
     /// Records that it is unknown whether the data has as many copies as the rule needs, because
     /// the database keeps fewer by default. Reports print `text` after the word "whether".
-    pub fn doubting_copies(mut self, text: &str) -> Self {
+    pub(crate) fn doubting_copies(mut self, text: &str) -> Self {
         self.terms.copies = Some(Fact::unknown(text, None));
         self
     }

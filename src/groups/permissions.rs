@@ -13,7 +13,7 @@ const ROLE: &str = "quorate-databases";
 
 /// A ClusterRole to list and watch exactly these kinds, and its binding to the ServiceAccount of
 /// `deploy/`.
-pub fn manifests(kinds: &BTreeSet<ResourceKind>) -> [Value; 2] {
+pub(crate) fn manifests(kinds: &BTreeSet<ResourceKind>) -> [Value; 2] {
     let mut groups: BTreeMap<&Str, Vec<&Str>> = BTreeMap::new();
     let (status, kinds): (Vec<_>, Vec<_>) =
         kinds.iter().partition(|kind| kind.is_status_of_autoscaler());

@@ -19,11 +19,11 @@ use crate::api::{
 use crate::model::{GoDuration, LabelSelector, Selector, SelectorError, Str};
 
 /// The most levels that a policy may name. Real clusters have fewer kinds of failure domains.
-pub const LEVELS_MAX: usize = 8;
+pub(crate) const LEVELS_MAX: usize = 8;
 
 /// The largest group size that a policy may set. Larger sizes from custom resources or from the
 /// ordinals of pods are capped at this value.
-pub const MEMBERS_MAX: u32 = 1024;
+pub(crate) const MEMBERS_MAX: u32 = 1024;
 
 /// The reason why a policy is invalid. An invalid policy is ignored entirely.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -118,7 +118,7 @@ impl Policy {
     }
 
     /// Whether the policy applies to pods in the namespace with this name and these labels.
-    pub fn covers(&self, namespace: &Str, labels: &crate::model::Labels) -> bool {
+    pub(crate) fn covers(&self, namespace: &Str, labels: &crate::model::Labels) -> bool {
         match &self.namespace {
             Some(own) => own == namespace,
             None => self.namespaces.matches(labels),
@@ -126,27 +126,27 @@ impl Policy {
     }
 
     /// Whether the policy sets `spec.rule`, the quorum rule for all pods that it selects.
-    pub fn has_rule(&self) -> bool {
+    pub(crate) fn has_rule(&self) -> bool {
         self.rule.is_some()
     }
 
-    pub fn preemption(&self) -> Option<Preemption> {
+    pub(crate) fn preemption(&self) -> Option<Preemption> {
         self.spec.preemption
     }
 
-    pub fn disables_repair(&self) -> bool {
+    pub(crate) fn disables_repair(&self) -> bool {
         self.spec.repair == Some(RepairPolicy::Disabled)
     }
 
     /// Whether the policy itself defines the members of a group, with `keys`, `voters` or
     /// `desiredSize`.
-    pub fn describes_members(&self) -> bool {
+    pub(crate) fn describes_members(&self) -> bool {
         let spec = &self.spec;
         spec.keys != PolicyKeys::default() || spec.voters.is_some() || spec.desired_size.is_some()
     }
 
     /// Returns the definition for pods that this policy selects and that no preset knows.
-    pub fn definition(&self, unknown: &Definition) -> Definition {
+    pub(crate) fn definition(&self, unknown: &Definition) -> Definition {
         self.over(&Definition {
             source: self.source.clone(),
             part: "".into(),
@@ -156,7 +156,7 @@ impl Policy {
     }
 
     /// Returns `base` with each setting that the policy states replaced by the policy's value.
-    pub fn over(&self, base: &Definition) -> Definition {
+    pub(crate) fn over(&self, base: &Definition) -> Definition {
         let spec = &self.spec;
         let or = |own: &Option<Str>, base: &Option<Str>| own.clone().or_else(|| base.clone());
         let levels = if spec.levels.is_empty() { &base.levels } else { &spec.levels };

@@ -26,7 +26,7 @@ const IN_MEMBER: [&str; 2] = ["in-member ", "kubectl exec --namespace $namespace
 const IF_LOST: &str = "if-lost ";
 
 /// The placeholders that a preset's commands may use: see `docs/reference/preset-files.md`.
-pub const PLACEHOLDERS: [&str; 7] =
+pub(crate) const PLACEHOLDERS: [&str; 7] =
     ["$namespace", "$object", "$pod", "$claims", "$member", "$other", "$size"];
 
 /// The fields and commands with which a user makes one kind of group safer. All the fields belong

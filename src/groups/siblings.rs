@@ -39,7 +39,7 @@ impl Tie {
     /// Shards and independent releases can share a Service or an anti-affinity too. So these two
     /// are used only if the StatefulSet could not survive the loss of a zone by itself, because it
     /// has too few replicas or is restricted to one zone.
-    pub fn all(
+    pub(crate) fn all(
         (name, replicas): (&str, i32),
         service: &Str,
         (labels, spec): (&Labels, &PodSpec),

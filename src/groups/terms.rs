@@ -136,7 +136,7 @@ pub enum Origin {
 
 impl Counting {
     /// Adjusts `rule` to these settings, for a group of `size` voters and `arbiters` arbiters.
-    pub fn rule(self, rule: Rule, size: u32, arbiters: u32) -> Rule {
+    pub(crate) fn rule(self, rule: Rule, size: u32, arbiters: u32) -> Rule {
         let at_least = |needed: u32| Rule::Copies { factor: size, needed: needed.min(size) };
         match self {
             Self::AtLeast(needed) if needed > size - rule.tolerance(size) => at_least(needed),
@@ -157,7 +157,7 @@ impl Terms {
     /// Ranks the terms by how much was learned from the pod's settings: first by whether `counting`
     /// adjusts the rule, then by the number of facts that are not assumed. If the members of a
     /// group have different terms, the group uses those with the highest weight.
-    pub fn weight(&self) -> (bool, usize) {
+    pub(crate) fn weight(&self) -> (bool, usize) {
         let read = self.facts.iter().filter(|fact| fact.origin != Origin::Assumed);
         (self.counting != Counting::ByRule, read.count())
     }

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::*;
-use crate::api;
+use crate::api::{self, ClusterPlacementPolicy};
 use crate::model::{Labels, Str};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/config/presets");

@@ -18,25 +18,20 @@ mod untyped;
 mod wire;
 
 pub(crate) use commands::changes::Changes;
-pub(crate) use commands::dry_run::try_change_on;
-pub use commands::dry_run::{Tried, try_change};
+pub(crate) use commands::dry_run::try_change;
 pub(crate) use commands::installation::{
-    AutoscalerPod, Autoscalers, DryRun, ExistingHold, ExtensionPart, JobTrial, LargestMember,
-    Mutations, OwnPodSetup, PodCreation, Probe, Registration, Trial,
+    AutoscalerPod, Autoscalers, DryRun, ExistingHold, ExtensionPart, Installation,
+    InstalledObjects, JobTrial, LargestMember, Leader, Mutations, OwnPodSetup, PodCreation, Probe,
+    Registration, SchedulerDeployment, SchedulerPod, Trial, inspect_installation,
 };
-pub use commands::installation::{Installation, Leader, SchedulerPod, read_installation};
-pub(crate) use commands::installation::{
-    InstalledObjects, SchedulerDeployment, inspect_installation,
+pub(crate) use commands::listing::{
+    LeftOut, ListError, Listing, Reach, list_events, list_objects, log_in,
 };
-pub use commands::listing::{
-    Access, LeftOut, ListError, ListedCluster, list_cluster, list_failed_creations,
-};
-pub(crate) use commands::listing::{Listing, Reach, list_events, list_objects, log_in};
 pub(crate) use commands::session::{Session, WriteError};
 pub(crate) use connection::{ConnectOptions, Connection};
-pub use daemon::CertificateFiles;
 pub(crate) use daemon::extenders::check_extenders;
 pub(crate) use daemon::extension::{ExtensionSettings, GuardSettings, WebhookSettings};
-pub(crate) use daemon::run_extended;
-pub use daemon::{Candidacy, DaemonError, Https, Options, RecordingOptions, run};
+pub(crate) use daemon::{
+    Candidacy, CertificateFiles, DaemonError, Https, Options, RecordingOptions, run,
+};
 pub use lease::lease_answer;

@@ -25,7 +25,7 @@ use crate::model::{Instant, Str};
 
 /// The retry period of a standby is up to this much longer, so that several standbys do not ask at
 /// the same time.
-pub const JITTER_PERCENT_MAX: u32 = 20;
+pub(crate) const JITTER_PERCENT_MAX: u32 = 20;
 /// The duration in a released lease, as in client-go.
 const RELEASED_SECONDS: i32 = 1;
 /// The shortest timeout of a call, as in client-go.
@@ -221,7 +221,7 @@ impl Election {
 
     /// Asks the candidate to end. The caller must already have stopped everything that needs the
     /// lease.
-    pub fn resign(&mut self, now: Instant) {
+    pub(crate) fn resign(&mut self, now: Instant) {
         let may_hold = match self.role {
             ElectionRole::Leading { .. } => true,
             ElectionRole::Standby => self.wrote,
@@ -246,7 +246,7 @@ impl Election {
     }
 
     /// The known holder of the lease; empty if there is none.
-    pub fn holder(&self) -> &str {
+    pub(crate) fn holder(&self) -> &str {
         self.observed.as_ref().map_or("", |observed| &*observed.record.holder)
     }
 

@@ -4,11 +4,10 @@
 mod election;
 mod record;
 
-pub use election::{
-    Election, ElectionSettings, ElectionStep, JITTER_PERCENT_MAX, LeaseAnswer, LeaseCall,
-    LeaseRequest,
-};
-pub use record::{Draft, Lease, LeaseEpoch, Record, Term};
+pub(crate) use election::LeaseCall;
+pub use election::{Election, ElectionSettings, ElectionStep, LeaseAnswer, LeaseRequest};
+pub use record::Draft;
+pub(crate) use record::{Lease, LeaseEpoch, Record, Term};
 
 #[cfg(test)]
 mod tests;

@@ -52,7 +52,7 @@ pub struct Draft {
 }
 
 impl Term {
-    pub fn is_over(&self, now: Instant) -> bool {
+    pub(crate) fn is_over(&self, now: Instant) -> bool {
         now >= self.not_after
     }
 }

@@ -21,6 +21,6 @@ pub(super) fn register(all: &mut Registered) -> IntCounterVec {
     reviews
 }
 
-pub fn admission_review(review: &str, answer: &str) {
+pub(crate) fn admission_review(review: &str, answer: &str) {
     METRICS.admission_reviews.with_label_values(&[review, answer]).inc();
 }

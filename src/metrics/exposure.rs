@@ -124,7 +124,7 @@ impl Exposure {
 
 /// The figures of one level.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct LevelFigures {
+pub(crate) struct LevelFigures {
     pub groups_lost_by_one_domain: usize,
     pub groups_degraded: usize,
     pub quorums_lost_max: usize,
@@ -133,7 +133,7 @@ pub struct LevelFigures {
 
 /// The figures of the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct ClusterFigures {
+pub(crate) struct ClusterFigures {
     pub groups: usize,
     pub two_hosts_loss_probability: f64,
     pub copysets: usize,
@@ -143,12 +143,12 @@ pub struct ClusterFigures {
 }
 
 /// A member was placed in a domain whose failure would stop its group.
-pub fn degraded_placement(level: &str) {
+pub(crate) fn degraded_placement(level: &str) {
     METRICS.exposure.degraded_placements.with_label_values(&[level]).inc();
 }
 
 /// Sets the numbers of groups that do not serve, and of those that cannot be judged.
-pub fn group_health(down: usize, unknown: usize) {
+pub(crate) fn group_health(down: usize, unknown: usize) {
     METRICS.exposure.groups_down.with_label_values::<&str>(&[]).set(down as f64);
     METRICS.exposure.groups_unknown.with_label_values::<&str>(&[]).set(unknown as f64);
 }
@@ -166,7 +166,7 @@ pub(crate) fn databases(by_verdict: &[(&str, usize)], by_level: &[(&str, usize)]
 }
 
 /// The groups have been counted. Levels that no longer exist are removed.
-pub fn exposure<'a>(
+pub(crate) fn exposure<'a>(
     cluster: &ClusterFigures,
     levels: impl IntoIterator<Item = (&'a str, LevelFigures)>,
 ) {

@@ -15,27 +15,27 @@ const EXPECTED: &str = "a duration such as 15s, 1m30s or 7d";
 
 impl GoDuration {
     /// A duration in seconds.
-    pub const fn from_secs(seconds: u32) -> GoDuration {
+    pub(crate) const fn from_secs(seconds: u32) -> GoDuration {
         GoDuration { nanos: seconds as i64 * 1_000_000_000 }
     }
 
     /// Whether the duration is zero. In files of kube-scheduler, zero counts as not set.
-    pub fn is_zero(self) -> bool {
+    pub(crate) fn is_zero(self) -> bool {
         self.nanos == 0
     }
 
     /// Whether the duration is greater than zero.
-    pub fn is_positive(self) -> bool {
+    pub(crate) fn is_positive(self) -> bool {
         self.nanos > 0
     }
 
     /// The duration; none if it is negative.
-    pub fn get(self) -> Option<Duration> {
+    pub(crate) fn get(self) -> Option<Duration> {
         u64::try_from(self.nanos).ok().map(Duration::from_nanos)
     }
 
     /// Reads what Go's `time.ParseDuration` accepts, and `d` for 24 hours.
-    pub fn parse(text: &str) -> Option<GoDuration> {
+    pub(crate) fn parse(text: &str) -> Option<GoDuration> {
         let (negative, mut rest) = match text.strip_prefix('-') {
             Some(rest) => (true, rest),
             None => (false, text.strip_prefix('+').unwrap_or(text)),

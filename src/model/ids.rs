@@ -7,9 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::Str;
 
-/// The uid that the API server gives to an object.
-pub type Uid = Str;
-
 /// Namespace and name. A recreated pod has the same key and another uid.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PodKey {

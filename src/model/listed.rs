@@ -3,17 +3,17 @@
 use std::fmt::Display;
 
 /// `1 pod` or `3 pods`.
-pub fn counted(count: usize, word: &str) -> String {
+pub(crate) fn counted(count: usize, word: &str) -> String {
     if count == 1 { format!("1 {word}") } else { format!("{count} {word}s") }
 }
 
 /// `a, b and c`, or the first ones and `5 more`.
-pub fn all_of(items: impl IntoIterator<Item = impl Display>, most: usize) -> String {
+pub(crate) fn all_of(items: impl IntoIterator<Item = impl Display>, most: usize) -> String {
     listed(items.into_iter().map(|item| item.to_string()).collect(), most, "and")
 }
 
 /// `a, b or c`, or the first ones or `5 more`.
-pub fn any_of(items: impl IntoIterator<Item = impl Display>, most: usize) -> String {
+pub(crate) fn any_of(items: impl IntoIterator<Item = impl Display>, most: usize) -> String {
     listed(items.into_iter().map(|item| item.to_string()).collect(), most, "or")
 }
 

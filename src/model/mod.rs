@@ -16,50 +16,42 @@ mod plain;
 mod quantity;
 mod resources;
 mod selector;
-mod sorting;
 mod taint;
 mod version;
 
 use arcstr::ArcStr;
 pub(crate) use decode::null_as_default;
-pub use duration::GoDuration;
+pub(crate) use duration::GoDuration;
 pub(crate) use encoding::{decode_file, decode_text, first_nul};
-pub use ids::{PodKey, Uid};
+pub use ids::PodKey;
 pub use instant::Instant;
 pub(crate) use instant::later;
 pub use labels::Labels;
-pub use listed::{all_of, any_of, counted};
-pub(crate) use names::is_label_value;
-pub use names::{is_dns_subdomain, is_label_key};
+pub(crate) use listed::{all_of, any_of, counted};
+pub(crate) use names::{is_dns_subdomain, is_label_key, is_label_value};
 pub(crate) use node_names::NodeNames;
-pub(crate) use node_selector::is_label_of_host;
-pub use node_selector::{
-    NODE_NAME_FIELD, NodeSelector, NodeSelectorError, NodeSelectorRequirement, NodeSelectorTerm,
-    NodeTerms, PreferredSchedulingTerm, PreferredTerms,
+pub use node_selector::NodeSelector;
+pub(crate) use node_selector::{
+    NODE_NAME_FIELD, NodeSelectorError, NodeSelectorRequirement, NodeSelectorTerm, NodeTerms,
+    PreferredSchedulingTerm, PreferredTerms, is_label_of_host,
 };
 pub(crate) use page::ManualPage;
-pub use place::Place;
-pub(crate) use plain::{odd_space_note, yaml_problem_in};
-pub use plain::{plain, quoted, yaml_problem};
-#[doc(hidden)] // Its name in the first release.
-pub use quantity::QuantityFormat as Format;
-pub use quantity::{Quantity, QuantityError, QuantityFormat};
-pub use resources::{
+pub(crate) use place::Place;
+pub(crate) use plain::{odd_space_note, plain, quoted, yaml_problem_in};
+pub use quantity::Quantity;
+pub(crate) use resources::{
     CPU, DEFAULT_MEMORY_REQUEST, DEFAULT_MILLI_CPU_REQUEST, EPHEMERAL_STORAGE, MEMORY, PODS,
     Resources, is_extended_resource_name, is_scalar_resource_name,
 };
-pub use selector::{
-    LabelSelector, LabelSelectorRequirement, Operator, Requirement, Selector, SelectorError,
-    compile_optional,
+pub use selector::LabelSelector;
+pub(crate) use selector::{
+    LabelSelectorRequirement, Operator, Requirement, Selector, SelectorError, compile_optional,
 };
-#[allow(deprecated, reason = "a released name")]
-pub use sorting::{CollectSorted, OrderBy};
-pub(crate) use taint::CLOSED_KEY;
-pub use taint::{
-    CORDONED, NO_EXECUTE, NO_SCHEDULE, PREFER_NO_SCHEDULE, Taint, Toleration, first_untolerated,
+pub(crate) use taint::{
+    CLOSED_KEY, CORDONED, NO_EXECUTE, NO_SCHEDULE, PREFER_NO_SCHEDULE, Taint, Toleration,
+    first_untolerated,
 };
-pub(crate) use version::minor_release;
-pub use version::{is_newer, is_older};
+pub(crate) use version::{is_newer, is_older, minor_release};
 
 /// An immutable text that is cheap to clone. Names and labels occur many times in a cluster.
 pub type Str = ArcStr;

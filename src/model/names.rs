@@ -6,7 +6,7 @@ const LABEL_LENGTH_MAX: usize = 63;
 const SUBDOMAIN_LENGTH_MAX: usize = 253;
 
 /// Whether the text is a label key: a name, or a DNS subdomain, a slash and a name.
-pub fn is_label_key(key: &str) -> bool {
+pub(crate) fn is_label_key(key: &str) -> bool {
     match key.split_once('/') {
         None => is_label_name(key),
         Some((prefix, name)) => is_dns_subdomain(prefix) && is_label_name(name),
@@ -25,7 +25,7 @@ fn is_label_name(name: &str) -> bool {
 }
 
 /// Whether the text is a valid name for most kinds of objects.
-pub fn is_dns_subdomain(text: &str) -> bool {
+pub(crate) fn is_dns_subdomain(text: &str) -> bool {
     text.len() <= SUBDOMAIN_LENGTH_MAX
         && text.split('.').all(|label| {
             label

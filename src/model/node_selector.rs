@@ -10,7 +10,7 @@ use super::selector::check_names;
 use super::{Labels, Operator, Requirement, SelectorError, Str, quoted};
 
 /// The only field of a node that a term can use.
-pub const NODE_NAME_FIELD: &str = "metadata.name";
+pub(crate) const NODE_NAME_FIELD: &str = "metadata.name";
 
 /// A selector. One of the terms must match.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,7 +58,7 @@ pub struct NodeTerms(Vec<Result<NodeTerm, NodeSelectorError>>);
 
 /// Compiled preferred terms.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PreferredTerms(Vec<(i64, NodeTerm)>);
+pub(crate) struct PreferredTerms(Vec<(i64, NodeTerm)>);
 
 /// Why a term is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -253,18 +253,18 @@ impl NodeTerms {
 
 impl PreferredTerms {
     /// Empty terms and terms with the weight 0 have no effect and are not checked.
-    pub fn compile(terms: &[PreferredSchedulingTerm]) -> Result<Self, NodeSelectorError> {
+    pub(crate) fn compile(terms: &[PreferredSchedulingTerm]) -> Result<Self, NodeSelectorError> {
         let terms = terms.iter().filter(|term| term.weight != 0 && !term.preference.is_empty());
         let terms = terms.map(|term| Ok((i64::from(term.weight), term.preference.compile()?)));
         Ok(Self(terms.collect::<Result<_, NodeSelectorError>>()?))
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// The sum of the weights of all matching terms.
-    pub fn score(&self, node_name: &str, labels: &Labels) -> i64 {
+    pub(crate) fn score(&self, node_name: &str, labels: &Labels) -> i64 {
         let matching = self.0.iter().filter(|(_, term)| term.matches(node_name, labels));
         matching.fold(0, |sum: i64, (weight, _)| sum.saturating_add(*weight))
     }

@@ -7,7 +7,7 @@ const CHARS_MAX: usize = 200;
 const NEAR_LINES: usize = 4;
 
 /// What is wrong with a YAML document, on one line.
-pub fn yaml_problem(error: &serde_saphyr::Error) -> String {
+pub(crate) fn yaml_problem(error: &serde_saphyr::Error) -> String {
     let error = error.without_snippet();
     let text = error.render_with_formatter(&serde_saphyr::UserMessageFormatter);
     let lines: Vec<&str> = text.lines().map(str::trim).collect();
@@ -41,7 +41,7 @@ fn is_odd_space(c: char) -> bool {
 
 /// The text for a message. Characters that would move the cursor, change colours or the reading
 /// direction are escaped, and a long text is cut off.
-pub fn plain(text: &str) -> String {
+pub(crate) fn plain(text: &str) -> String {
     let mut plain = String::new();
     for (position, c) in text.chars().enumerate() {
         if position == CHARS_MAX {
@@ -57,7 +57,7 @@ pub fn plain(text: &str) -> String {
 }
 
 /// The same in quotes, with escaped quotes inside.
-pub fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     match text.char_indices().nth(CHARS_MAX) {
         Some((end, _)) => format!("{:?}…", text.get(..end).unwrap_or_default()),
         None => format!("{text:?}"),

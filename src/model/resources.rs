@@ -7,15 +7,15 @@ use serde::{Deserialize, Serialize};
 use super::names::is_label_key;
 use super::{Quantity, Str};
 
-pub const CPU: &str = "cpu";
-pub const MEMORY: &str = "memory";
-pub const EPHEMERAL_STORAGE: &str = "ephemeral-storage";
-pub const PODS: &str = "pods";
+pub(crate) const CPU: &str = "cpu";
+pub(crate) const MEMORY: &str = "memory";
+pub(crate) const EPHEMERAL_STORAGE: &str = "ephemeral-storage";
+pub(crate) const PODS: &str = "pods";
 
 /// The CPU that scoring assumes for a container without a request: 100m.
-pub const DEFAULT_MILLI_CPU_REQUEST: i64 = 100;
+pub(crate) const DEFAULT_MILLI_CPU_REQUEST: i64 = 100;
 /// The memory that scoring assumes for a container without a request: 200 MiB.
-pub const DEFAULT_MEMORY_REQUEST: i64 = 200 * 1024 * 1024;
+pub(crate) const DEFAULT_MEMORY_REQUEST: i64 = 200 * 1024 * 1024;
 
 /// CPU in milli-CPUs and everything else in units, both rounded up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -108,7 +108,7 @@ impl Resources {
 
 /// Whether scheduling counts the resource in addition to CPU, memory and ephemeral storage:
 /// extended resources, huge pages, attachable volumes, and names with a prefix of Kubernetes.
-pub fn is_scalar_resource_name(name: &str) -> bool {
+pub(crate) fn is_scalar_resource_name(name: &str) -> bool {
     name.starts_with("hugepages-")
         || name.starts_with("attachable-volumes-")
         || name.contains("kubernetes.io/")
@@ -117,7 +117,7 @@ pub fn is_scalar_resource_name(name: &str) -> bool {
 
 /// Whether this is an extended resource: it has a domain that is not from Kubernetes, and its name
 /// is also valid with the prefix for quotas.
-pub fn is_extended_resource_name(name: &str) -> bool {
+pub(crate) fn is_extended_resource_name(name: &str) -> bool {
     name.contains('/')
         && !name.contains("kubernetes.io/")
         && !name.starts_with("requests.")

@@ -71,7 +71,9 @@ pub enum SelectorError {
 }
 
 /// Compiles an optional selector. A missing one matches nothing, an empty one matches everything.
-pub fn compile_optional(selector: Option<&LabelSelector>) -> Result<Selector, SelectorError> {
+pub(crate) fn compile_optional(
+    selector: Option<&LabelSelector>,
+) -> Result<Selector, SelectorError> {
     selector.map_or_else(|| Ok(Selector::nothing()), LabelSelector::compile)
 }
 

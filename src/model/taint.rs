@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 use super::Str;
 use super::decode::null_as_default;
 
-pub const NO_SCHEDULE: &str = "NoSchedule";
-pub const NO_EXECUTE: &str = "NoExecute";
-pub const PREFER_NO_SCHEDULE: &str = "PreferNoSchedule";
+pub(crate) const NO_SCHEDULE: &str = "NoSchedule";
+pub(crate) const NO_EXECUTE: &str = "NoExecute";
+pub(crate) const PREFER_NO_SCHEDULE: &str = "PreferNoSchedule";
 
 /// The key of the taint that a cordoned node has.
-pub const CORDONED: &str = "node.kubernetes.io/unschedulable";
+pub(crate) const CORDONED: &str = "node.kubernetes.io/unschedulable";
 /// The key of the taint with which a move keeps new pods off nodes, where a cordon would do more.
 pub(crate) const CLOSED_KEY: &str = "quorate.dev/closed";
 
@@ -115,7 +115,10 @@ impl Taint {
 }
 
 /// The first taint that prevents a pod with these tolerations from running on the node.
-pub fn first_untolerated<'a>(taints: &'a [Taint], tolerations: &[Toleration]) -> Option<&'a Taint> {
+pub(crate) fn first_untolerated<'a>(
+    taints: &'a [Taint],
+    tolerations: &[Toleration],
+) -> Option<&'a Taint> {
     taints.iter().find(|taint| {
         taint.repels() && !tolerations.iter().any(|toleration| toleration.tolerates(taint))
     })

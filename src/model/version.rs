@@ -7,7 +7,7 @@ pub(crate) fn minor_release(version: &str) -> Option<u32> {
 
 /// Whether a resource version is newer than another one. If one is not a number, it counts as
 /// newer, because reading a state twice is safe and missing one is not.
-pub fn is_newer(version: &str, than: &str) -> bool {
+pub(crate) fn is_newer(version: &str, than: &str) -> bool {
     match (version.parse::<u64>(), than.parse::<u64>()) {
         (Ok(version), Ok(than)) => version > than,
         _ => version != than,
@@ -15,7 +15,7 @@ pub fn is_newer(version: &str, than: &str) -> bool {
 }
 
 /// Whether a resource version is older than another one. False if one is not a number.
-pub fn is_older(version: &str, than: &str) -> bool {
+pub(crate) fn is_older(version: &str, than: &str) -> bool {
     version != than && !is_newer(version, than)
 }
 

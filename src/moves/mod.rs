@@ -28,14 +28,12 @@ use std::sync::Arc;
 use xxhash_rust::xxh3::xxh3_64;
 
 pub(crate) use self::better::{better_places, crowded_members, is_better, places_for};
-pub(crate) use self::closing::closing_steps;
 pub(crate) use self::executor::{
     Call, CallResult, Caller, Executor, Next, Observed, Output, occupies_target,
 };
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::executor::{Method, is_back};
-pub use self::procedure::with_warning;
-pub(crate) use self::procedure::{OURS, Procedure, READY};
+pub(crate) use self::procedure::{OURS, Procedure, READY, with_warning};
 pub(crate) use self::rejoin::Rejoin;
 pub(crate) use self::remainder::Remainder;
 pub(crate) use self::roles::{RoleChange, Seated};
@@ -52,7 +50,7 @@ const NAME_PREFIX_MAX: usize = 50;
 
 /// A planned move of one member to another node.
 #[derive(Clone, Debug)]
-pub(crate) struct Move {
+pub struct Move {
     pub member: Arc<PodInfo>,
     /// The member's current node. Empty if the member is pending.
     pub from: Str,

@@ -498,7 +498,7 @@ fn limited(mut step: Step) -> Step {
 }
 
 /// Appends a warning, if there is one, to a text as a new sentence.
-pub fn with_warning(text: String, warning: Option<&str>) -> String {
+pub(crate) fn with_warning(text: String, warning: Option<&str>) -> String {
     match warning {
         Some(warning) => format!("{text}. {warning}"),
         None => text,

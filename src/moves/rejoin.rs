@@ -23,7 +23,7 @@ const EXISTING: &str = "existing";
 
 /// The commands that a member of etcd needs for a new volume, besides the deletion of its claim.
 #[derive(Clone, Debug)]
-pub(crate) struct Rejoin {
+pub struct Rejoin {
     /// Commands that fail if the StatefulSet has changed since the plan was made.
     pub(super) guards: Vec<Command>,
     pub(super) before: Vec<Command>,

@@ -12,7 +12,7 @@ use crate::snapshot::{PodInfo, View};
 use crate::steps::{Action, Brief, Command, Label, Stakes, Step, guard};
 
 #[derive(Clone, Debug)]
-pub(crate) struct Remainder {
+pub struct Remainder {
     pub group: GroupKey,
     pub member: Arc<PodInfo>,
     pub steps: Vec<Step>,

@@ -22,7 +22,7 @@ const SWITCHOVER_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// A member with its node, and the role that its database has reported for it.
 #[derive(Clone, Debug)]
-pub(crate) struct Seated {
+pub struct Seated {
     pub pod: Arc<PodInfo>,
     pub node: Str,
     pub seat: Seat,
@@ -34,7 +34,7 @@ pub(crate) struct Seated {
 /// Swaps are left to a person. Until a replica has copied its new shard, it could be promoted with
 /// the data of its old shard, which would erase the new one.
 #[derive(Clone, Debug)]
-pub(crate) struct RoleChange {
+pub struct RoleChange {
     pub group: GroupKey,
     pub replica: Seated,
     pub other: Seated,

@@ -10,10 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use rustc_hash::FxHashMap;
 use xxhash_rust::xxh3::xxh3_64;
 
-pub use self::numbers::ExpandError;
-pub(crate) use self::numbers::{too_many_members, wrong_replicas};
+pub(crate) use self::numbers::{ExpandError, too_many_members, wrong_replicas};
 use crate::api::creation::{add_labels, admit_claim, owner_reference, pod_of_set, pod_of_template};
-pub use crate::api::creation::{claims_of_set, ephemeral_claims};
 use crate::api::decode::Objects;
 use crate::api::workload::{JobStatus, WorkloadSpec};
 use crate::api::{self, Object, ObjectMeta, OwnerReference, PodTemplate};

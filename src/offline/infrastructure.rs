@@ -32,7 +32,7 @@ pub enum InfrastructureFileError {
 
 /// The content of a file.
 #[derive(Debug)]
-pub struct InfrastructureFile {
+pub(crate) struct InfrastructureFile {
     /// The declaration, with the same fields as in the configuration.
     pub written: Value,
     pub topology: Topology,
@@ -40,7 +40,7 @@ pub struct InfrastructureFile {
 
 /// Reads a file. Without one, the well-known node labels apply. The file must match the nodes of
 /// the view.
-pub fn read_topology(
+pub(crate) fn read_topology(
     path: Option<&Path>,
     view: &View<'_>,
 ) -> Result<Topology, InfrastructureFileError> {
@@ -49,7 +49,7 @@ pub fn read_topology(
 }
 
 /// Reads a file, which must match the nodes of the view.
-pub fn read_declared(
+pub(crate) fn read_declared(
     path: &Path,
     view: &View<'_>,
 ) -> Result<InfrastructureFile, InfrastructureFileError> {

@@ -124,7 +124,7 @@ fn read_dumps_keeping(
 
 /// Does the same as [`read_snapshot`], but puts the objects of each file into their own namespace.
 /// It is named after the path of the file below `root`.
-pub fn read_isolated(root: &Path, path: &Path) -> Result<Objects, InputError> {
+pub(crate) fn read_isolated(root: &Path, path: &Path) -> Result<Objects, InputError> {
     let isolate = |file: &Path, objects: &mut Objects| {
         let below = file.strip_prefix(root).unwrap_or(file);
         objects.move_to_namespace(&namespace_of(&below.to_string_lossy()))
@@ -135,7 +135,7 @@ pub fn read_isolated(root: &Path, path: &Path) -> Result<Objects, InputError> {
 }
 
 /// The text of a file, decompressed if necessary.
-pub fn read_text(path: &Path) -> Result<String, InputError> {
+pub(crate) fn read_text(path: &Path) -> Result<String, InputError> {
     Opened::file(path)?.text(path)
 }
 

@@ -21,9 +21,9 @@ use crate::model::{
 };
 
 /// Thousandths of a GPU.
-pub const GPU_RESOURCE: &str = "alibabacloud.com/gpu-milli";
+pub(crate) const GPU_RESOURCE: &str = "alibabacloud.com/gpu-milli";
 /// The GPU model of a node.
-pub const GPU_MODEL_LABEL: &str = "alibabacloud.com/gpu-card-model";
+pub(crate) const GPU_MODEL_LABEL: &str = "alibabacloud.com/gpu-card-model";
 
 const NODE_COLUMNS: [&str; 4] = ["sn", "cpu_milli", "memory_mib", "gpu"];
 const POD_COLUMNS: [&str; 6] =
@@ -79,12 +79,12 @@ struct CsvRow<'a> {
 }
 
 /// The nodes of the trace.
-pub fn read_nodes(path: &Path) -> Result<Vec<api::Node>, TraceError> {
+pub(crate) fn read_nodes(path: &Path) -> Result<Vec<api::Node>, TraceError> {
     nodes(open(path)?).map_err(|source| TraceError::Table { path: path.to_owned(), source })
 }
 
 /// The pods of the trace, in the order in which they were created.
-pub fn read_pods(path: &Path) -> Result<Vec<api::Pod>, TraceError> {
+pub(crate) fn read_pods(path: &Path) -> Result<Vec<api::Pod>, TraceError> {
     pods(open(path)?).map_err(|source| TraceError::Table { path: path.to_owned(), source })
 }
 

@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 
 use super::units::{number, racks_to_spare};
 use super::{FailureDomains, LevelDomains, levels_of};
-use crate::groups::{Definition, Mode, Rule};
+use crate::api::Mode;
+use crate::groups::{Definition, Rule};
 use crate::snapshot::Group;
 
 /// [`levels_of`] for the pod with this uid, without the levels inside a domain that has one copy.

@@ -10,7 +10,7 @@ use crate::snapshot::{Group, PodInfo, View};
 
 /// The state of a database that a question is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum State {
+pub(crate) enum State {
     /// Members that are down count as lost.
     Now,
     /// All members are healthy. A sick member still occupies its failure domain.
@@ -19,7 +19,7 @@ pub enum State {
 
 /// Which voters, racks or hosts of a group work. A rack or a host works only if all its members do.
 #[derive(Clone, Debug)]
-pub struct Availability {
+pub(crate) struct Availability {
     /// The voters that have a node and are down, by uid.
     pub(crate) down: BTreeMap<Str, DownReason>,
     /// The units that work.

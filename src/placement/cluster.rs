@@ -11,13 +11,13 @@ use super::map::{DECLARED, StoppingDomains, stops_without};
 use super::risk::{GroupHosts, Losses, PairRisk, Risk};
 use super::standing::GroupStanding;
 use super::stops::{Rating, Stops};
-use crate::groups::{self, GroupKey};
+use crate::groups::GroupKey;
 use crate::model::Str;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
 /// All groups, and what they come to together.
 #[derive(Debug)]
-pub struct ClusterStanding<'a> {
+pub(crate) struct ClusterStanding<'a> {
     /// By namespace, cluster and part.
     pub groups: Vec<GroupStanding<'a>>,
     pub totals: Totals,
@@ -27,7 +27,7 @@ pub struct ClusterStanding<'a> {
 /// What groups come to together. They are added one by one, so that a survey can pause between any
 /// two.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Totals {
+pub(crate) struct Totals {
     /// Groups that can lose a member; the levels count only these.
     pub groups: usize,
     /// Levels that offer some group several domains, and the declared domains.
@@ -45,7 +45,7 @@ pub struct Totals {
 
 /// One level.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LevelTotals {
+pub(crate) struct LevelTotals {
     /// Groups that the loss of some one domain stops.
     pub lost_by_one_domain: usize,
     /// Groups that the level cannot hold as their rule wants it, or does not.
@@ -68,7 +68,7 @@ pub struct PrimarySpread {
 /// A count of all groups, some at a time, so that nothing else waits for long. The totals are thus
 /// of slightly different moments.
 #[derive(Debug, Default)]
-pub struct Survey {
+pub(crate) struct Survey {
     /// The last group that was counted.
     last: Option<GroupKey>,
     census: Census,
@@ -76,12 +76,12 @@ pub struct Survey {
 }
 
 impl<'a> ClusterStanding<'a> {
-    pub fn of(view: &View<'a>, domains: &FailureDomains) -> Self {
+    pub(crate) fn of(view: &View<'a>, domains: &FailureDomains) -> Self {
         Self::of_namespace(view, domains, None)
     }
 
     /// Only the groups of this namespace; none for all.
-    pub fn of_namespace(
+    pub(crate) fn of_namespace(
         view: &View<'a>,
         domains: &FailureDomains,
         namespace: Option<&str>,
@@ -119,14 +119,14 @@ impl<'a> ClusterStanding<'a> {
     }
 
     /// What the loss of any hosts does to these groups.
-    pub fn losses(&self) -> Losses {
+    pub(crate) fn losses(&self) -> Losses {
         Losses::of(self.groups.iter().map(GroupStanding::hosts))
     }
 }
 
 impl Totals {
     fn add(&mut self, group: &GroupStanding<'_>, stops: &Stops<'_>, domains: &FailureDomains) {
-        let is_balanced = group.definition.primaries == groups::Primaries::Balance;
+        let is_balanced = group.definition.primaries == crate::api::Primaries::Balance;
         if is_balanced && group.pods.primaries().next().is_some() {
             self.for_primaries.union_with(&group.eligible);
         }
@@ -160,7 +160,7 @@ impl Totals {
 
     /// The primaries of all groups but those whose policy ignores them. A pod that is the primary
     /// of two groups counts once.
-    pub fn primaries(&self, view: &View<'_>) -> PrimarySpread {
+    pub(crate) fn primaries(&self, view: &View<'_>) -> PrimarySpread {
         self.spread_of(view.snapshot().groups().primaries())
     }
 
@@ -177,12 +177,12 @@ impl Totals {
     }
 
     /// What the loss of two hosts does: the figures that take little time.
-    pub fn pair_risk(&self, view: &View<'_>) -> PairRisk {
+    pub(crate) fn pair_risk(&self, view: &View<'_>) -> PairRisk {
         PairRisk::of(&self.hosts, &hosts(view))
     }
 
     /// All figures. Chance comes from the seed.
-    pub fn risk(&self, view: &View<'_>, seed: u64) -> Risk {
+    pub(crate) fn risk(&self, view: &View<'_>, seed: u64) -> Risk {
         Risk::of(&self.hosts, &hosts(view), seed)
     }
 }
@@ -202,23 +202,13 @@ impl LevelTotals {
 
 impl Survey {
     /// Whether some groups have been counted, and not all.
-    pub fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.last.is_some()
     }
 
-    /// Counts so many more groups. Returns the totals once all have been counted; the next step
-    /// then starts again.
-    pub fn step(
-        &mut self,
-        view: &View<'_>,
-        domains: &FailureDomains,
-        groups_max: usize,
-    ) -> Option<Totals> {
-        self.step_and_visit(view, domains, groups_max, |_, _| {})
-    }
-
-    /// Like [`Self::step`], and shows each group to `visit`, so that none is judged twice.
-    pub(crate) fn step_and_visit(
+    /// Counts so many more groups, and shows each to `visit`, so that none is judged twice. Returns
+    /// the totals once all have been counted. The next step then starts again.
+    pub(crate) fn step(
         &mut self,
         view: &View<'_>,
         domains: &FailureDomains,
@@ -292,7 +282,7 @@ mod tests {
         let mut survey = Survey::default();
         let mut steps = 1;
         loop {
-            if let Some(totals) = survey.step(&view, &domains, groups_max) {
+            if let Some(totals) = survey.step(&view, &domains, groups_max, |_, _| {}) {
                 assert!(!survey.is_running());
                 return (steps, totals);
             }

@@ -14,11 +14,11 @@ use rustc_hash::FxHashMap;
 use crate::snapshot::{NodeIndex, NodeSet};
 
 /// A group has fewer members than this that are looked at; beyond them nothing is foreseen.
-pub const MEMBERS_MAX: usize = 64;
+pub(crate) const MEMBERS_MAX: usize = 64;
 
 /// What the domains of one level have left.
 #[derive(Clone, Debug)]
-pub struct Room {
+pub(crate) struct Room {
     /// The domain of each node, as any number of its own; none for nodes without one.
     pub domain: BTreeMap<NodeIndex, usize>,
     /// How many more members each domain may take.
@@ -27,7 +27,7 @@ pub struct Room {
 
 /// A question about the rest of a group.
 #[derive(Clone, Debug)]
-pub struct Completion {
+pub(crate) struct Completion {
     /// The levels, the narrowest first. Each domain lies in one of the next level, or in none.
     pub levels: Vec<Room>,
     /// For each member that is still to be placed, the nodes that it could use.
@@ -36,7 +36,7 @@ pub struct Completion {
 
 impl Completion {
     /// Whether all of the rest can be placed, after one member has gone to `taken`.
-    pub fn exists_after(&self, taken: Option<NodeIndex>) -> bool {
+    pub(crate) fn exists_after(&self, taken: Option<NodeIndex>) -> bool {
         let mut graph: DiGraph<(), u32> = DiGraph::new();
         let source = graph.add_node(());
         let sink = graph.add_node(());

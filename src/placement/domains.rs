@@ -14,7 +14,7 @@ use crate::snapshot::{Domain, NodeIndex, NodeSet, TopologyColumn, View};
 pub const HOST: &str = "kubernetes.io/hostname";
 pub const RACK: &str = "topology.kubernetes.io/rack";
 pub const ZONE: &str = "topology.kubernetes.io/zone";
-pub const REGION: &str = "topology.kubernetes.io/region";
+pub(crate) const REGION: &str = "topology.kubernetes.io/region";
 
 /// One kind of domain that labels of nodes tell.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,24 +110,24 @@ impl FailureDomains {
         }
     }
 
-    pub fn level(&self, key: &str) -> Option<&LevelDomains> {
+    pub(crate) fn level(&self, key: &str) -> Option<&LevelDomains> {
         self.levels.iter().find(|level| &*level.key == key)
     }
 
-    pub fn declared(&self, name: &str) -> Option<&DeclaredDomain> {
+    pub(crate) fn declared(&self, name: &str) -> Option<&DeclaredDomain> {
         self.declared.iter().find(|domain| &*domain.name == name)
     }
 }
 
 impl LevelDomains {
     /// The name of a domain, with those that it lies in: `zone-a/rack-1`.
-    pub fn name(&self, domain: Domain) -> Str {
+    pub(crate) fn name(&self, domain: Domain) -> Str {
         self.column.value(domain).cloned().unwrap_or_default()
     }
 
     /// How many domains have one of these nodes. Mostly nearly all nodes are among them, so that
     /// the others are looked at.
-    pub fn count(&self, nodes: &NodeSet) -> u32 {
+    pub(crate) fn count(&self, nodes: &NodeSet) -> u32 {
         let mut others = self.column.holders().clone();
         others.difference_with(nodes);
         let touched: BTreeSet<Domain> =
@@ -138,7 +138,7 @@ impl LevelDomains {
         u32::try_from(self.column.len() - unused.count()).unwrap_or(u32::MAX)
     }
 
-    pub fn domain(&self, node: NodeIndex) -> Option<Domain> {
+    pub(crate) fn domain(&self, node: NodeIndex) -> Option<Domain> {
         self.column.domain(node)
     }
 }

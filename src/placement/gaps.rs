@@ -6,9 +6,9 @@ use std::fmt;
 use super::domains::{LevelDomains, ZONE};
 use super::health::Health;
 use super::promoters::REPLACED_AFTER;
-use crate::api::OwnerReference;
 use crate::api::decode::Overlaid;
-use crate::groups::{Definition, GroupKey, Mode, Origin, Primary, ResourceKind};
+use crate::api::{Mode, OwnerReference};
+use crate::groups::{Definition, GroupKey, Origin, Primary, ResourceKind};
 use crate::model::{Place, PodKey, Str, all_of};
 use crate::snapshot::{Group, Member, NodeIndex, PodInfo, Snapshot, View};
 
@@ -30,7 +30,7 @@ const STORAGE_KINDS: [&str; 2] = ["persistentvolumeclaims", "persistentvolumes"]
 /// Something that is not known about a database.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
-pub enum Gap {
+pub(crate) enum Gap {
     /// Members are bound to these nodes, which the cluster or the dump does not have.
     Nodes(BTreeSet<Str>),
     /// These nodes of members lack a label that other nodes have.

@@ -9,7 +9,7 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// The health of a pod that has a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Health {
+pub(crate) enum Health {
     Ready,
     /// The pod is of a manifest or of a simulation without kubelets. It counts as up, but a step
     /// that deletes data must not rely on it. A real pod without a report is Pending, and down.
@@ -29,7 +29,7 @@ pub enum DownReason {
 }
 
 impl Health {
-    pub fn of(view: &View<'_>, pod: &PodInfo, node: NodeIndex) -> Self {
+    pub(crate) fn of(view: &View<'_>, pod: &PodInfo, node: NodeIndex) -> Self {
         let nodes = view.nodes();
         if nodes.info(node).is_not_ready() {
             Self::Down(DownReason::NodeNotReady)
@@ -47,11 +47,11 @@ impl Health {
         }
     }
 
-    pub fn is_ready(self) -> bool {
+    pub(crate) fn is_ready(self) -> bool {
         self == Self::Ready
     }
 
-    pub fn is_down(self) -> bool {
+    pub(crate) fn is_down(self) -> bool {
         matches!(self, Self::Down(_))
     }
 }

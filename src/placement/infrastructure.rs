@@ -138,7 +138,7 @@ impl PartialEq for Infrastructure {
 
 impl Infrastructure {
     /// Checks a declaration by itself.
-    pub fn new(declaration: &Declaration) -> Result<Self, InfrastructureError> {
+    pub(crate) fn new(declaration: &Declaration) -> Result<Self, InfrastructureError> {
         if declaration.domains.len() > DOMAINS_MAX {
             return Err(InfrastructureError::TooMany(declaration.domains.len()));
         }
@@ -169,12 +169,13 @@ impl Infrastructure {
         Ok(Self { graph, order, hosts })
     }
 
-    pub fn is_empty(&self) -> bool {
+    #[cfg(test)]
+    pub(crate) fn is_empty(&self) -> bool {
         self.graph.node_count() == 0
     }
 
     /// Checks the declaration against the nodes that there are.
-    pub fn check_against(&self, view: &View<'_>) -> Result<(), InfrastructureError> {
+    pub(crate) fn check_against(&self, view: &View<'_>) -> Result<(), InfrastructureError> {
         for (index, rule) in self.hosts.iter().enumerate() {
             let missing = rule.names.iter().find(|name| view.snapshot().node(name).is_none());
             if let Some(name) = missing {
@@ -196,7 +197,7 @@ impl Infrastructure {
     }
 
     /// The declared domains with the hosts that die with each.
-    pub fn domains(&self, view: &View<'_>) -> Vec<DeclaredDomain> {
+    pub(crate) fn domains(&self, view: &View<'_>) -> Vec<DeclaredDomain> {
         let parts = self.graph.node_weights();
         let domains = parts.map(|part| DeclaredDomain {
             name: part.name.clone(),
@@ -206,7 +207,7 @@ impl Infrastructure {
     }
 
     /// The hosts that fail if all these domains fail at the same time.
-    pub fn killed_by(&self, view: &View<'_>, gone: &[&Str]) -> NodeSet {
+    pub(crate) fn killed_by(&self, view: &View<'_>, gone: &[&Str]) -> NodeSet {
         let dead = self.dead_parts(gone);
         let nodes = view.nodes().present().iter();
         nodes.filter(|node| self.is_dead(view, *node, &dead)).collect()

@@ -100,7 +100,7 @@ pub struct StoppingDomains {
 }
 
 /// The level name for domains that an Infrastructure file declares, such as power feeds.
-pub const DECLARED: &str = "declared";
+pub(crate) const DECLARED: &str = "declared";
 
 impl Map {
     /// Builds the map with the databases of one namespace, or of all if `namespace` is None.
@@ -186,7 +186,7 @@ impl Database {
     }
 
     /// Whether one failure domain would stop it, although it is built to lose a member.
-    pub fn is_at_risk(&self) -> bool {
+    pub(crate) fn is_at_risk(&self) -> bool {
         self.is_tolerant && !self.is_down && !self.stops_without.is_empty()
     }
 }

@@ -76,7 +76,7 @@ static WELL: DatabaseHealth = DatabaseHealth {
 };
 
 impl MapHealth {
-    pub fn of(view: &View<'_>, groups: &[GroupStanding<'_>]) -> Self {
+    pub(crate) fn of(view: &View<'_>, groups: &[GroupStanding<'_>]) -> Self {
         let nodes = view.nodes();
         let down_hosts = nodes
             .present()
@@ -108,7 +108,7 @@ impl MapHealth {
     }
 
     /// The health of the map that [`Map::of`] returns for the same arguments.
-    pub fn of_namespace(
+    pub(crate) fn of_namespace(
         view: &View<'_>,
         domains: &FailureDomains,
         namespace: Option<&str>,

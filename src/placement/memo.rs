@@ -7,18 +7,18 @@ use crate::snapshot::{TopologyColumn, View};
 
 /// A topology, and the domains of the cluster that was last asked about.
 #[derive(Debug, Default)]
-pub struct TopologyMemo {
+pub(crate) struct TopologyMemo {
     topology: Topology,
     /// The key is the column of host names, which is replaced whenever the nodes change.
     last: Mutex<Option<(Arc<TopologyColumn>, Arc<FailureDomains>)>>,
 }
 
 impl TopologyMemo {
-    pub fn new(topology: Topology) -> Self {
+    pub(crate) fn new(topology: Topology) -> Self {
         Self { topology, last: Mutex::default() }
     }
 
-    pub fn domains(&self, view: &View<'_>) -> Arc<FailureDomains> {
+    pub(crate) fn domains(&self, view: &View<'_>) -> Arc<FailureDomains> {
         let hosts = view.topology(&HOST.into());
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         match &*last {

@@ -22,7 +22,7 @@ const Z_95: f64 = 1.96;
 
 /// The voters of one group on each host, or its racks, which can be on several hosts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct GroupHosts {
+pub(crate) struct GroupHosts {
     /// In the order of their numbers.
     pub units: BTreeMap<NodeIndex, Vec<Unit>>,
     /// How many of them the group can lose.
@@ -53,7 +53,7 @@ pub struct Risk {
 
 /// What the loss of two hosts does: the figures that take little time.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct PairRisk {
+pub(crate) struct PairRisk {
     /// How many pairs of hosts take a quorum together.
     pub copysets: usize,
     /// How likely it is that any quorum is lost with two hosts, drawn at random.
@@ -65,7 +65,7 @@ pub struct PairRisk {
 
 /// The groups on each host, to find out which of them stop if hosts fail.
 #[derive(Debug)]
-pub struct Losses {
+pub(crate) struct Losses {
     /// The places of the groups, and what they have on the host.
     on_host: FxHashMap<NodeIndex, Vec<(usize, Unit)>>,
     tolerances: Vec<u32>,
@@ -73,7 +73,7 @@ pub struct Losses {
 
 /// A group that stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct StoppedGroup {
+pub(crate) struct StoppedGroup {
     /// Its place among the groups.
     pub group: usize,
     /// How many voters or racks it loses.
@@ -92,7 +92,7 @@ pub struct Sampled {
 
 impl Risk {
     /// The figures of these groups on so many hosts.
-    pub fn of(groups: &[GroupHosts], hosts: &[NodeIndex], seed: u64) -> Self {
+    pub(crate) fn of(groups: &[GroupHosts], hosts: &[NodeIndex], seed: u64) -> Self {
         // The sum of nothing would be -0.
         let expected =
             |lost| groups.iter().fold(0.0, |sum, group| sum + lost_with(group, lost, hosts.len()));
@@ -115,7 +115,7 @@ impl Risk {
 }
 
 impl PairRisk {
-    pub fn of(groups: &[GroupHosts], hosts: &[NodeIndex]) -> Self {
+    pub(crate) fn of(groups: &[GroupHosts], hosts: &[NodeIndex]) -> Self {
         let copysets = killing_pairs(groups, hosts);
         let widths = scatter_widths(groups);
         Self {
@@ -128,7 +128,7 @@ impl PairRisk {
 }
 
 impl Losses {
-    pub fn of(groups: impl IntoIterator<Item = GroupHosts>) -> Self {
+    pub(crate) fn of(groups: impl IntoIterator<Item = GroupHosts>) -> Self {
         let mut losses = Self { on_host: FxHashMap::default(), tolerances: Vec::new() };
         for (place, group) in groups.into_iter().enumerate() {
             losses.tolerances.push(group.tolerance);
@@ -141,7 +141,7 @@ impl Losses {
     }
 
     /// The groups that stop when all these hosts are lost at once.
-    pub fn with(&self, hosts: impl IntoIterator<Item = NodeIndex>) -> Vec<StoppedGroup> {
+    pub(crate) fn with(&self, hosts: impl IntoIterator<Item = NodeIndex>) -> Vec<StoppedGroup> {
         let found = hosts.into_iter().filter_map(|host| self.on_host.get(&host));
         let mut lost: Vec<(usize, Unit)> = found.flatten().copied().collect();
         lost.sort_unstable();
@@ -157,7 +157,7 @@ impl Losses {
 
 impl GroupHosts {
     /// Whether the group stops if it loses this number of voters or racks.
-    pub fn is_lost_with(&self, units: usize) -> bool {
+    pub(crate) fn is_lost_with(&self, units: usize) -> bool {
         units > self.tolerance as usize
     }
 
@@ -171,12 +171,12 @@ impl GroupHosts {
 }
 
 /// How many there are on one host or the other.
-pub fn together(one: &[Unit], other: &[Unit]) -> usize {
+pub(crate) fn together(one: &[Unit], other: &[Unit]) -> usize {
     one.len() + other.iter().filter(|unit| one.binary_search(unit).is_err()).count()
 }
 
 /// How likely a group is lost when `lost` of `hosts` hosts are, drawn at random. Exact.
-pub fn lost_with(group: &GroupHosts, lost: usize, hosts: usize) -> f64 {
+pub(crate) fn lost_with(group: &GroupHosts, lost: usize, hosts: usize) -> f64 {
     if lost > hosts {
         return 0.0;
     }

@@ -12,7 +12,7 @@ use crate::snapshot::Member;
 
 /// Whether a database takes writes for all its data, after any automatic failover.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Serves {
+pub(crate) enum Serves {
     Yes,
     No(UnmetRequirement),
     Unknown(Gap),
@@ -20,7 +20,7 @@ pub enum Serves {
 
 /// A database has fewer working units than it needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct UnmetRequirement {
+pub(crate) struct UnmetRequirement {
     pub kind: UnitKind,
     pub working: u32,
     pub needed: u32,
@@ -28,11 +28,11 @@ pub struct UnmetRequirement {
 }
 
 impl Serves {
-    pub fn is_yes(&self) -> bool {
+    pub(crate) fn is_yes(&self) -> bool {
         *self == Self::Yes
     }
 
-    pub fn is_no(&self) -> bool {
+    pub(crate) fn is_no(&self) -> bool {
         matches!(self, Self::No(_))
     }
 }
@@ -53,7 +53,7 @@ impl fmt::Display for Serves {
 impl GroupStanding<'_> {
     /// Whether the database serves without the pods with these uids. They can also be those of a
     /// database that it needs.
-    pub fn serves_without(&self, state: State, uids: &BTreeSet<Str>) -> Serves {
+    pub(crate) fn serves_without(&self, state: State, uids: &BTreeSet<Str>) -> Serves {
         self.verdict(state, uids).1
     }
 
@@ -116,7 +116,7 @@ impl GroupStanding<'_> {
     }
 
     /// Whether the database serves now. A failover that is due does not count.
-    pub fn serves(&self) -> Serves {
+    pub(crate) fn serves(&self) -> Serves {
         match self.serves_without(State::Now, &BTreeSet::new()) {
             Serves::Yes if self.gaps.contains(&Gap::NoPrimary) => Serves::Unknown(Gap::NoPrimary),
             answer => answer,
@@ -125,7 +125,7 @@ impl GroupStanding<'_> {
 
     /// Whether so many voters or racks are missing or down that the group has no quorum, also
     /// without the members that have no data yet.
-    pub fn is_down(&self) -> bool {
+    pub(crate) fn is_down(&self) -> bool {
         self.established.as_deref().unwrap_or(self).lacks_units()
     }
 
@@ -135,7 +135,7 @@ impl GroupStanding<'_> {
     }
 
     /// Whether the group has no quorum if these pods leave their nodes now.
-    pub fn stops_without(&self, leaving: &BTreeSet<Str>) -> bool {
+    pub(crate) fn stops_without(&self, leaving: &BTreeSet<Str>) -> bool {
         self.lost_with(&self.units_of(leaving)) > self.units.tolerance
     }
 

@@ -26,13 +26,14 @@ use super::quota::Quota;
 use super::risk::GroupHosts;
 use super::stops::Stops;
 use super::units::Units;
-use crate::groups::{Definition, GroupKey, Mode, Rule};
+use crate::api::Mode;
+use crate::groups::{Definition, GroupKey, Rule};
 use crate::model::{Str, Taint};
 use crate::snapshot::{Domain, Group, Member, NodeSet, PodInfo, SizeSource, View};
 
 /// The spread and health of one group, and the failure domains whose loss would stop it.
 #[derive(Clone, Debug)]
-pub struct GroupStanding<'a> {
+pub(crate) struct GroupStanding<'a> {
     pub key: GroupKey,
     /// Its members, and the pods that are to be members.
     pub pods: Cow<'a, Group>,
@@ -69,7 +70,7 @@ pub struct GroupStanding<'a> {
 
 /// How a group is spread over the domains of one level, such as the zones.
 #[derive(Clone, Debug)]
-pub struct LevelStanding {
+pub(crate) struct LevelStanding {
     pub key: Str,
     pub mode: Mode,
     pub quota: Quota,
@@ -85,7 +86,7 @@ pub struct LevelStanding {
 
 /// How many voters or racks of a group one domain has.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DomainMembers {
+pub(crate) struct DomainMembers {
     pub domain: Domain,
     pub name: Str,
     pub members: u32,
@@ -94,7 +95,7 @@ pub struct DomainMembers {
 impl<'a> GroupStanding<'a> {
     /// Computes the present standing of a group. None if it has neither members nor a size, or if
     /// its pods only assist a database, as a backup host does.
-    pub fn of(view: &View<'a>, domains: &FailureDomains, key: &GroupKey) -> Option<Self> {
+    pub(crate) fn of(view: &View<'a>, domains: &FailureDomains, key: &GroupKey) -> Option<Self> {
         Self::in_state(view, domains, key, State::Now)
     }
 
@@ -226,23 +227,23 @@ impl<'a> GroupStanding<'a> {
 impl GroupStanding<'_> {
     /// Whether the group can lose a voter when it is complete. Otherwise, every host of the group
     /// stops it, whatever the placement is.
-    pub fn is_tolerant(&self) -> bool {
+    pub(crate) fn is_tolerant(&self) -> bool {
         self.units.tolerance > 0
     }
 
     /// How many voters or racks the group needs.
-    pub fn needed(&self) -> u32 {
+    pub(crate) fn needed(&self) -> u32 {
         self.units.size.saturating_sub(self.units.tolerance)
     }
 
     /// Whether the loss of these members stops the group even when it has all others.
-    pub fn is_lost_with(&self, members: &[&Member]) -> bool {
+    pub(crate) fn is_lost_with(&self, members: &[&Member]) -> bool {
         self.units.kind.count(members) > self.units.tolerance as usize
     }
 
     /// The nodes where this member would be one too many for a failure domain, if it went there
     /// while all others stay. Levels at which no placement helps do not count.
-    pub fn full_for(&self, domains: &FailureDomains, member: &Member) -> NodeSet {
+    pub(crate) fn full_for(&self, domains: &FailureDomains, member: &Member) -> NodeSet {
         let units = Units::beside(&member.pod.uid, &member.membership, &self.pods);
         let mut full = NodeSet::default();
         for standing in self.spread_levels().filter(|level| level.quota.feasible) {
@@ -268,12 +269,12 @@ impl GroupStanding<'_> {
     }
 
     /// The input for risk figures: the working units on each host, and how many can be lost.
-    pub fn hosts(&self) -> GroupHosts {
+    pub(crate) fn hosts(&self) -> GroupHosts {
         GroupHosts { units: self.availability.up.by_host(), tolerance: self.tolerance }
     }
 
     /// The voters, by the names of their pods.
-    pub fn voters(&self) -> Vec<&Member> {
+    pub(crate) fn voters(&self) -> Vec<&Member> {
         let mut voters: Vec<&Member> = self.pods.voters().collect();
         voters.sort_by(|one, other| one.pod.key.cmp(&other.pod.key));
         voters
@@ -286,14 +287,14 @@ impl GroupStanding<'_> {
 
     /// The levels at which placement matters, because the group can use several domains there. A
     /// group that can lose no member has no such level.
-    pub fn spread_levels(&self) -> impl Iterator<Item = &LevelStanding> {
+    pub(crate) fn spread_levels(&self) -> impl Iterator<Item = &LevelStanding> {
         self.levels.iter().filter(|level| self.is_tolerant() && level.domains > 1)
     }
 
     /// The levels at which the group is not spread as it should be: a domain has more members than
     /// its limit, or there are too few domains for a safe spread. A `Required` level counts only in
     /// the first case, which can arise when members return to their volumes.
-    pub fn degraded(&self) -> impl Iterator<Item = &LevelStanding> {
+    pub(crate) fn degraded(&self) -> impl Iterator<Item = &LevelStanding> {
         self.spread_levels().filter(|level| {
             let is_given_up = level.mode != Mode::Required && !level.quota.feasible;
             is_given_up || level.members_max > level.quota.members_max
@@ -330,7 +331,7 @@ impl LevelStanding {
     }
 
     /// The group's units in this domain. None if it has none there.
-    pub fn members_in(&self, domain: Domain) -> Option<&DomainMembers> {
+    pub(crate) fn members_in(&self, domain: Domain) -> Option<&DomainMembers> {
         self.members.iter().find(|there| there.domain == domain)
     }
 }
@@ -383,7 +384,7 @@ fn lost_by(level: &LevelDomains, units: &Units, tolerance: u32) -> Vec<Str> {
 /// The levels over which a group is spread, the widest first, each with its mode, such as
 /// `Required`. If a policy names a level that the cluster lacks, all levels of the cluster are
 /// used, so that a typo does not hide a risk.
-pub fn levels_of<'a>(
+pub(crate) fn levels_of<'a>(
     definition: &Definition,
     domains: &'a FailureDomains,
 ) -> Vec<(&'a LevelDomains, Mode)> {

@@ -13,11 +13,11 @@ use crate::model::Str;
 use crate::snapshot::{Domain, Group, Member, NodeIndex, NodeSet};
 
 /// A voter, a rack or a host, by a number of its own within its group.
-pub type Unit = u32;
+pub(crate) type Unit = u32;
 
 /// What is counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum UnitKind {
+pub(crate) enum UnitKind {
     Voters,
     /// Declared racks. Some operators write the same rack on all pods where none was declared, so
     /// that one alone says nothing.
@@ -28,7 +28,7 @@ pub enum UnitKind {
 
 /// The voters of a group by what is counted.
 #[derive(Clone, Debug)]
-pub struct Units {
+pub(crate) struct Units {
     pub kind: UnitKind,
     /// The desired number.
     pub size: u32,
@@ -44,7 +44,7 @@ pub struct Units {
 
 impl UnitKind {
     /// What is counted in a group to which a member is to come.
-    pub fn of(group: &Group, membership: &Membership) -> Self {
+    pub(crate) fn of(group: &Group, membership: &Membership) -> Self {
         let has_racks = membership.definition.rack.is_some() || membership.rack.is_some();
         match has_racks && racks(group, Some(membership)).len() > 1 {
             true => Self::Racks,
@@ -53,7 +53,7 @@ impl UnitKind {
     }
 
     /// How many of them these members are.
-    pub fn count(self, members: &[&Member]) -> usize {
+    pub(crate) fn count(self, members: &[&Member]) -> usize {
         let racks = members.iter().map(|member| &member.membership.rack);
         let hosts = members.iter().map(|member| member.node);
         match self {
@@ -73,7 +73,7 @@ impl UnitKind {
     }
 
     /// What people call them.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Voters => "voters",
             Self::Racks => "racks",
@@ -84,7 +84,7 @@ impl UnitKind {
 
 impl Units {
     /// Those of a group as it stands.
-    pub fn of(group: &Group, definition: &Definition) -> Self {
+    pub(crate) fn of(group: &Group, definition: &Definition) -> Self {
         let units = Self::new(group, definition, group.voters(), None);
         match (units.kind, definition.copies_apart_by, definition.rule) {
             (UnitKind::Voters, CopyUnit::Host, Rule::Copies { factor, .. }) => {
@@ -128,7 +128,7 @@ impl Units {
 
     /// How many of them are missing now. A rack or a host counts as missing while one of its
     /// members is missing.
-    pub fn missing(&self, group: &Group, definition: &Definition) -> u32 {
+    pub(crate) fn missing(&self, group: &Group, definition: &Definition) -> u32 {
         if let Some(unplaced) = self.unplaced {
             return unplaced;
         }
@@ -171,7 +171,7 @@ impl Units {
     }
 
     /// Those of a group to which a pod is to come. It does not count where it stands now.
-    pub fn beside(pod: &str, membership: &Membership, group: &Group) -> Self {
+    pub(crate) fn beside(pod: &str, membership: &Membership, group: &Group) -> Self {
         let others = group.voters().filter(|member| *member.pod.uid != *pod);
         Self::new(group, &membership.definition, others, Some(membership))
     }
@@ -208,7 +208,7 @@ impl Units {
     }
 
     /// How many stand on nodes.
-    pub fn placed(&self) -> u32 {
+    pub(crate) fn placed(&self) -> u32 {
         if self.kind == UnitKind::Voters {
             return number(self.placed.len());
         }
@@ -217,7 +217,7 @@ impl Units {
     }
 
     /// What each domain of a level has, domain by domain, everything once.
-    pub fn by_domain(&self, level: &LevelDomains) -> Vec<(Domain, Unit)> {
+    pub(crate) fn by_domain(&self, level: &LevelDomains) -> Vec<(Domain, Unit)> {
         let placed = self.placed.iter();
         let found = placed.filter_map(|(node, unit)| Some((level.domain(*node)?, *unit)));
         let mut found: Vec<(Domain, Unit)> = found.collect();
@@ -228,7 +228,7 @@ impl Units {
 
     /// How many voters have to leave each domain at least, so that it has no more than `limit` of
     /// these. Domains that have no more are left out.
-    pub fn surplus<D: Copy + Ord>(
+    pub(crate) fn surplus<D: Copy + Ord>(
         &self,
         limit: u32,
         domain_of: impl Fn(NodeIndex) -> Option<D>,
@@ -250,13 +250,13 @@ impl Units {
     }
 
     /// How many racks have no member in these domains while that of the member to come has one.
-    pub fn racks_without(&self, domains: &[(Domain, Unit)]) -> u32 {
+    pub(crate) fn racks_without(&self, domains: &[(Domain, Unit)]) -> u32 {
         let there: BTreeSet<Unit> = domains.iter().map(|(_, unit)| *unit).collect();
         if there.contains(&self.own) { self.size.saturating_sub(number(there.len())) } else { 0 }
     }
 
     /// What each host has.
-    pub fn by_host(&self) -> BTreeMap<NodeIndex, Vec<Unit>> {
+    pub(crate) fn by_host(&self) -> BTreeMap<NodeIndex, Vec<Unit>> {
         let mut hosts: BTreeMap<NodeIndex, Vec<Unit>> = BTreeMap::new();
         for (node, unit) in &self.placed {
             let units = hosts.entry(*node).or_default();
@@ -268,7 +268,7 @@ impl Units {
     }
 
     /// What stands on these hosts.
-    pub fn on(&self, hosts: &NodeSet) -> BTreeSet<Unit> {
+    pub(crate) fn on(&self, hosts: &NodeSet) -> BTreeSet<Unit> {
         let inside = self.placed.iter().filter(|(node, _)| hosts.contains(*node));
         inside.map(|(_, unit)| *unit).collect()
     }
@@ -291,7 +291,7 @@ impl Units {
 
     /// Whether the member to come would make more than `limit` of these. It adds nothing where its
     /// rack is already.
-    pub fn overfill(&self, mut there: impl Iterator<Item = Unit>, limit: u32) -> bool {
+    pub(crate) fn overfill(&self, mut there: impl Iterator<Item = Unit>, limit: u32) -> bool {
         let others = there.try_fold(0, |count, unit| (unit != self.own).then_some(count + 1));
         others.is_some_and(|others: u32| others >= limit)
     }

@@ -2,7 +2,7 @@
 //! required of such a level, so its owner has to learn that the database lacks this protection.
 
 use super::FailureDomains;
-use crate::groups::Mode;
+use crate::api::Mode;
 use crate::snapshot::{PodInfo, View};
 
 /// A clause about the first such level of a pod's policies.

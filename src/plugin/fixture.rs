@@ -8,11 +8,9 @@ use crate::framework::{
 use crate::model::Str;
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, VolumeInfo};
 use crate::snapshot::{NodeIndex, NodeInfo, PodInfo, Snapshot};
-#[doc(inline)]
 pub use crate::testing::storage::{
     ClaimBuilder, ClassBuilder, VolumeBuilder, claim, class, volume,
 };
-#[doc(inline)]
 pub use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
 /// What a filter says of a pod.

@@ -105,17 +105,12 @@
 
 pub mod fixture;
 
-#[doc(inline)]
 pub use crate::config::{Base, Point};
-#[doc(inline)]
 pub use crate::framework::{
     Advice, ArgsError, BlockedPod, ClusterEvent, Code, Effort, Filter, Hint, Instance, Normalize,
     Prepared, ReadyFilter, Refusals, Registration, Registry, SCORE_MAX, Score, ScoreRole,
     SetPlugin, Status, decode_args,
 };
-#[doc(inline)]
 pub use crate::model::{Labels, Str};
-#[doc(inline)]
 pub use crate::plugins::registry;
-#[doc(inline)]
 pub use crate::snapshot::{NodeIndex, NodeInfo, NodeRef, NodeSet, PodInfo, Snapshot, View};

@@ -6,7 +6,7 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// One resource that a pod requests.
 #[derive(Debug)]
-pub struct Demand<'a> {
+pub(crate) struct Demand<'a> {
     /// The name of the resource. None means the pod slot, which is the node's limit on pods.
     pub resource: Option<&'a str>,
     pub request: i64,
@@ -15,7 +15,7 @@ pub struct Demand<'a> {
 }
 
 /// Returns a demand for one pod slot, followed by a demand for each requested resource.
-pub fn demands<'a>(
+pub(crate) fn demands<'a>(
     requests: impl Iterator<Item = (&'a str, i64)>,
     view: &'a View<'a>,
 ) -> Vec<Demand<'a>> {
@@ -44,13 +44,13 @@ impl Demand<'_> {
     }
 
     #[inline]
-    pub fn offer(&self, node: NodeIndex) -> i64 {
+    pub(crate) fn offer(&self, node: NodeIndex) -> i64 {
         self.allocatable.get(node.index()).copied().unwrap_or(0)
     }
 
     /// Returns how much of this resource is free on the node: negative if it is overcommitted.
     #[inline]
-    pub fn left(&self, node: NodeIndex) -> i64 {
+    pub(crate) fn left(&self, node: NodeIndex) -> i64 {
         let taken = self.taken.get(node.index()).copied().unwrap_or(0);
         self.offer(node).saturating_sub(taken)
     }

@@ -9,13 +9,13 @@ use crate::placement::HOST;
 use crate::snapshot::{NodeSet, PodInfo, View};
 
 /// The node selector and the required node affinity of a pod, ready to match many nodes.
-pub struct RequiredNodeAffinity<'a> {
+pub(crate) struct RequiredNodeAffinity<'a> {
     labels: &'a BTreeMap<Str, Str>,
     terms: Option<NodeTerms>,
 }
 
 impl<'a> RequiredNodeAffinity<'a> {
-    pub fn of(spec: &'a PodSpec) -> Self {
+    pub(crate) fn of(spec: &'a PodSpec) -> Self {
         let affinity = spec.affinity.as_ref();
         let affinity = affinity.and_then(|affinity| affinity.node_affinity.as_ref());
         let terms = affinity.and_then(|affinity| affinity.required.as_ref());
@@ -23,7 +23,7 @@ impl<'a> RequiredNodeAffinity<'a> {
     }
 
     /// Whether the node matches. Returns an error if a term is invalid and no other term matches.
-    pub fn matches(&self, node: &str, labels: &Labels) -> Result<bool, NodeSelectorError> {
+    pub(crate) fn matches(&self, node: &str, labels: &Labels) -> Result<bool, NodeSelectorError> {
         if !self.labels.iter().all(|(key, value)| labels.get(key) == Some(value)) {
             return Ok(false);
         }
@@ -57,13 +57,13 @@ impl<'a> RequiredNodeAffinity<'a> {
 }
 
 /// Whether a taint keeps the pod off the node.
-pub fn has_untolerated_taint(taints: &[Taint], spec: &PodSpec) -> bool {
+pub(crate) fn has_untolerated_taint(taints: &[Taint], spec: &PodSpec) -> bool {
     first_untolerated(taints, &spec.tolerations).is_some()
 }
 
 /// Returns the nodes that the pod's node selector, required node affinity and tolerations allow,
 /// except those that an extender has refused for the pod. The nodes may be full.
-pub fn eligible_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
+pub(crate) fn eligible_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let mut nodes = allowed_nodes(&pod.spec, view);
     nodes.difference_with(&view.refused_by_extenders(pod));
     nodes
@@ -81,7 +81,7 @@ pub(crate) fn allowed_nodes(spec: &PodSpec, view: &View<'_>) -> NodeSet {
 
 /// Returns the nodes that do not match the pod's node selector and required node affinity. Returns
 /// None if the pod has neither.
-pub fn nodes_without_affinity(pod: &PodInfo, view: &View<'_>) -> Option<NodeSet> {
+pub(crate) fn nodes_without_affinity(pod: &PodInfo, view: &View<'_>) -> Option<NodeSet> {
     let required = RequiredNodeAffinity::of(&pod.spec);
     if required.matches_every_node() {
         return None;
@@ -92,7 +92,7 @@ pub fn nodes_without_affinity(pod: &PodInfo, view: &View<'_>) -> Option<NodeSet>
 }
 
 /// Returns the nodes with taints that the pod does not tolerate, as disjoint sets.
-pub fn nodes_with_untolerated_taints<'a>(
+pub(crate) fn nodes_with_untolerated_taints<'a>(
     pod: &PodInfo,
     view: &View<'a>,
 ) -> impl Iterator<Item = &'a NodeSet> {

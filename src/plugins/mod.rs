@@ -4,7 +4,7 @@ pub(crate) mod absence;
 mod databases;
 pub(crate) mod demands;
 pub(crate) mod drivers;
-pub mod eligibility;
+pub(crate) mod eligibility;
 mod floats;
 pub(crate) mod growth;
 pub(crate) mod new_members;

@@ -9,18 +9,19 @@ use rustc_hash::FxHashMap;
 use super::series::SeriesUpdate;
 use crate::api::PlacementPolicyStatus;
 use crate::api::policy::PolicyCondition;
+use crate::lease::LeaseEpoch;
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::{Condition, Effect, EffectId, LeaseEpoch, Note, Op};
+use crate::scheduler::{Condition, Effect, EffectId, Note, Op};
 
 /// Conditions that wait: as many pods as may become unschedulable at once.
 const CONDITIONS_MAX: usize = 4096;
 /// Events that wait: some seconds of bindings at full speed.
-pub const EVENTS_MAX: usize = 8192;
+pub(crate) const EVENTS_MAX: usize = 8192;
 
 /// What waits, conditions before statuses of policies before events, the oldest first. Where there
 /// is no room, the namespace with the most gives way.
 #[derive(Debug, Default)]
-pub struct Backlog {
+pub(crate) struct Backlog {
     conditions: FxHashMap<Str, Statement>,
     /// The pods of the conditions, by uid.
     order: VecDeque<Str>,
@@ -30,7 +31,7 @@ pub struct Backlog {
 
 /// A condition to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Statement {
+pub(crate) struct Statement {
     pub id: EffectId,
     pub epoch: LeaseEpoch,
     pub not_after: Instant,
@@ -41,7 +42,7 @@ pub struct Statement {
 
 /// A status to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PolicyPatch {
+pub(crate) struct PolicyPatch {
     /// The namespace of a ClusterPlacementPolicy is empty.
     pub policy: PodKey,
     pub uid: Str,
@@ -52,21 +53,21 @@ pub struct PolicyPatch {
 
 /// An event to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PendingEvent {
+pub(crate) struct PendingEvent {
     pub what: Written,
     /// How often it was tried.
     pub attempts: u32,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Written {
+pub(crate) enum Written {
     Event { note: Note, name: String, at: jiff::Timestamp },
     Series(SeriesUpdate),
 }
 
 /// One thing to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ReportJob {
+pub(crate) enum ReportJob {
     Condition(Statement),
     Policy(PolicyPatch),
     Event(PendingEvent),
@@ -74,7 +75,7 @@ pub enum ReportJob {
 
 impl Statement {
     /// The condition that an effect writes; none for other effects.
-    pub fn of(effect: Effect) -> Option<Self> {
+    pub(crate) fn of(effect: Effect) -> Option<Self> {
         let Effect { id, epoch, not_after, op, .. } = effect;
         match op {
             Op::PatchCondition { pod, uid, condition } => {
@@ -88,7 +89,7 @@ impl Statement {
 impl Backlog {
     /// Adds a condition. Returns the call that will not be made any more: that of an older
     /// condition of the same pod, or of the oldest one where there is no room.
-    pub fn add_condition(&mut self, statement: Statement) -> Option<EffectId> {
+    pub(crate) fn add_condition(&mut self, statement: Statement) -> Option<EffectId> {
         let uid = statement.uid.clone();
         if let Some(older) = self.conditions.insert(uid.clone(), statement) {
             return Some(older.id);
@@ -104,12 +105,12 @@ impl Backlog {
     }
 
     /// Adds the status of a policy in the place of an older one.
-    pub fn add_policy(&mut self, patch: PolicyPatch) {
+    pub(crate) fn add_policy(&mut self, patch: PolicyPatch) {
         self.policies.insert(patch.policy.clone(), patch);
     }
 
     /// Adds an event. Returns whether another one had to make room.
-    pub fn add_event(&mut self, happening: PendingEvent) -> bool {
+    pub(crate) fn add_event(&mut self, happening: PendingEvent) -> bool {
         self.events.push_back(happening);
         let full = self.events.len() > EVENTS_MAX;
         if full {
@@ -121,7 +122,7 @@ impl Backlog {
     }
 
     /// What to write next, in a namespace that may have another writer.
-    pub fn next(&mut self, may_write: impl Fn(&Str) -> bool) -> Option<ReportJob> {
+    pub(crate) fn next(&mut self, may_write: impl Fn(&Str) -> bool) -> Option<ReportJob> {
         let conditions = &self.conditions;
         let position = self.order.iter().position(|uid| {
             conditions.get(uid).is_some_and(|statement| may_write(&statement.pod.namespace))
@@ -137,16 +138,16 @@ impl Backlog {
         self.events.remove(position).map(ReportJob::Event)
     }
 
-    pub fn has_conditions(&self) -> bool {
+    pub(crate) fn has_conditions(&self) -> bool {
         !self.conditions.is_empty()
     }
 
     /// How many events wait.
-    pub fn events(&self) -> usize {
+    pub(crate) fn events(&self) -> usize {
         self.events.len()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.order.is_empty() && self.policies.is_empty() && self.events.is_empty()
     }
 }
@@ -161,7 +162,7 @@ impl Written {
 }
 
 impl ReportJob {
-    pub fn namespace(&self) -> &Str {
+    pub(crate) fn namespace(&self) -> &Str {
         match self {
             Self::Condition(statement) => &statement.pod.namespace,
             Self::Policy(patch) => &patch.policy.namespace,

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use crate::model::Instant;
 use crate::planted::{Bug, planted};
-use crate::scheduler::{Credit, DECISIONS_MAX, Effect, EffectId, Outcome, Reply};
+use crate::scheduler::{Credit, Effect, EffectId, Outcome, Reply};
 
 /// Calls at the same time, each on a kept-alive connection of its own. The scheduler asks for so
 /// many only where some are slow, and shares them out among namespaces.
-pub const CALLS_MAX: usize = 128;
+pub(crate) const CALLS_MAX: usize = 128;
 /// How long a call keeps its slot after nobody took it. The next one would be refused as fast,
 /// thousands of times a second.
 const REST: Duration = Duration::from_millis(500);
@@ -19,9 +19,8 @@ const GRACE: Duration = Duration::from_secs(1);
 
 /// Hands out slots to calls.
 #[derive(Debug)]
-pub struct CallSlots {
-    /// None where all calls may start at once and take as long as they like.
-    slots: Option<usize>,
+pub(crate) struct CallSlots {
+    slots: usize,
     under_way: BTreeMap<EffectId, Sent>,
     waiting: VecDeque<Effect>,
     /// Answers that are held back, each with its slot, until then.
@@ -38,30 +37,25 @@ struct Sent {
 
 impl Default for CallSlots {
     fn default() -> Self {
-        Self::with_slots(Some(CALLS_MAX))
+        Self::with_slots(CALLS_MAX)
     }
 }
 
 impl CallSlots {
-    fn with_slots(slots: Option<usize>) -> Self {
+    fn with_slots(slots: usize) -> Self {
         let under_way = BTreeMap::new();
         Self { slots, under_way, waiting: VecDeque::new(), resting: VecDeque::new() }
     }
 
-    /// For a caller that answers its calls itself and when it likes.
-    pub fn unlimited() -> Self {
-        Self::with_slots(None)
-    }
-
     /// How many calls have no answer yet.
-    pub fn open(&self) -> usize {
+    pub(crate) fn open(&self) -> usize {
         self.under_way.len() + self.waiting.len() + self.resting.len()
     }
 
     /// How many more calls would start at once.
     pub(super) fn credit(&self) -> Credit {
-        let free = self.slots.map(|slots| slots.saturating_sub(self.open()));
-        Credit { binds: free.map_or(DECISIONS_MAX, |free| u32::try_from(free).unwrap_or(u32::MAX)) }
+        let free = self.slots.saturating_sub(self.open());
+        Credit { binds: u32::try_from(free).unwrap_or(u32::MAX) }
     }
 
     pub(super) fn add(&mut self, effect: Effect) {
@@ -78,7 +72,7 @@ impl CallSlots {
             self.under_way.remove(&reply.id);
         }
         let was_not_taken = reply.outcome == Outcome::NotSent && now < sent.not_after;
-        if was_not_taken && self.slots.is_some() {
+        if was_not_taken {
             self.resting.push_back((now.plus(REST), reply));
             return None;
         }
@@ -101,11 +95,12 @@ impl CallSlots {
             }
             may_leave
         });
-        while self.slots.is_none_or(|slots| self.under_way.len() + self.resting.len() < slots) {
+        while self.under_way.len() + self.resting.len() < self.slots {
             let Some(effect) = self.waiting.pop_front() else { break };
-            let lost_at = match self.slots {
-                Some(_) if !planted(Bug::LeakSlot) => now.plus(effect.answer_within).plus(GRACE),
-                _ => Instant(u64::MAX),
+            let lost_at = if planted(Bug::LeakSlot) {
+                Instant(u64::MAX)
+            } else {
+                now.plus(effect.answer_within).plus(GRACE)
             };
             self.under_way.insert(effect.id, Sent { not_after: effect.not_after, lost_at });
             out.push(effect);
@@ -125,8 +120,9 @@ impl CallSlots {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::lease::LeaseEpoch;
     use crate::model::PodKey;
-    use crate::scheduler::{LeaseEpoch, Op};
+    use crate::scheduler::Op;
 
     const ANSWER_WITHIN: Duration = Duration::from_secs(4);
 
@@ -154,7 +150,7 @@ mod tests {
 
     #[test]
     fn calls_wait_for_a_slot_but_not_beyond_their_time() {
-        let mut calls = CallSlots::with_slots(Some(1));
+        let mut calls = CallSlots::with_slots(1);
         for (id, not_after) in [(1, 100), (2, 3), (3, 100)] {
             calls.add(effect(id, not_after));
         }
@@ -169,7 +165,7 @@ mod tests {
 
     #[test]
     fn a_call_whose_time_is_over_is_answered_while_all_slots_are_taken() {
-        let mut calls = CallSlots::with_slots(Some(1));
+        let mut calls = CallSlots::with_slots(1);
         calls.add(effect(1, 100));
         calls.add(effect(2, 3));
         assert_eq!(turn(&mut calls, second(0)), (vec![1], vec![]));
@@ -180,7 +176,7 @@ mod tests {
 
     #[test]
     fn a_call_that_is_never_answered_gives_its_slot_back() {
-        let mut calls = CallSlots::with_slots(Some(1));
+        let mut calls = CallSlots::with_slots(1);
         calls.add(effect(1, 4));
         turn(&mut calls, second(0));
         assert_eq!(calls.next_due(), Some(second(5)));
@@ -191,7 +187,7 @@ mod tests {
 
     #[test]
     fn while_nobody_is_there_the_same_is_not_tried_again_at_once() {
-        let mut calls = CallSlots::with_slots(Some(1));
+        let mut calls = CallSlots::with_slots(1);
         calls.add(effect(1, 4));
         turn(&mut calls, second(0));
         let refused = Reply::new(EffectId(1), Outcome::NotSent);

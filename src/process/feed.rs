@@ -6,8 +6,10 @@ use std::time::Duration;
 use crate::api::Kind;
 use crate::model::{Instant, PodKey, Str};
 use crate::planted::{Bug, planted};
-use crate::scheduler::{Audit, Event};
-use crate::watch::{AuditStep, Auditor, Failure, Page, Request, StreamEvent, Watch, WatchStep};
+use crate::scheduler::Event;
+use crate::watch::{
+    Audit, AuditStep, Auditor, Failure, Page, Request, StreamEvent, Watch, WatchStep,
+};
 
 /// How long a page of a list may take, and how long the API server may take to open a watch.
 const ANSWER_DEADLINE: Duration = Duration::from_secs(60);
@@ -17,7 +19,7 @@ const NEWEST_DEADLINE: Duration = Duration::from_secs(2);
 
 /// A request that is to be sent. It takes the place of an older one for the same purpose.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ask {
+pub(crate) struct Ask {
     pub purpose: Purpose,
     /// Its answers carry the same number.
     pub number: u64,
@@ -26,7 +28,7 @@ pub struct Ask {
 
 /// What a request is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Purpose {
+pub(crate) enum Purpose {
     /// To know the objects and their changes.
     Watch,
     /// To know the newest version that there is.
@@ -37,7 +39,7 @@ pub enum Purpose {
 
 /// What came back.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Heard {
+pub(crate) enum Heard {
     /// The request failed, or the connection broke.
     Failed(Failure),
     Page(Page),
@@ -52,7 +54,7 @@ pub enum Heard {
 
 /// Changes of one kind, oldest first.
 #[derive(Debug)]
-pub struct Delivery {
+pub(crate) struct Delivery {
     /// None for a kind that nothing waits for.
     pub kind: Option<Kind>,
     pub events: Vec<Event>,
@@ -61,7 +63,7 @@ pub struct Delivery {
 
 /// What a feed has reported of itself.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Told {
+pub(crate) struct Told {
     /// The kind has been listed once.
     pub synced: bool,
     /// The kind has caught up with what the previous leader has written.
@@ -72,7 +74,7 @@ pub struct Told {
 
 /// The watch of one kind, with its audits.
 #[derive(Debug)]
-pub struct Feed {
+pub(crate) struct Feed {
     kind: Option<Kind>,
     watch: Watch,
     connection: Connection,
@@ -108,7 +110,7 @@ enum Newest {
 
 impl Feed {
     /// The watch of a kind, whose objects are compared with a list so often; never without a time.
-    pub fn new(kind: Kind, audit_every: Option<Duration>) -> Self {
+    pub(crate) fn new(kind: Kind, audit_every: Option<Duration>) -> Self {
         let watch = match kind.is_optional() {
             true if kind.is_gated() => Watch::where_allowed(Some(kind)),
             true => Watch::optional(Some(kind)),
@@ -118,7 +120,7 @@ impl Feed {
     }
 
     /// The watch of a kind that nothing waits for, and that the API server need not know or show.
-    pub fn where_allowed() -> Self {
+    pub(crate) fn where_allowed() -> Self {
         Self::with(None, Watch::where_allowed(None), None)
     }
 
@@ -138,26 +140,26 @@ impl Feed {
     }
 
     /// The protocol, for those who want to know how far it is.
-    pub fn watch(&self) -> &Watch {
+    pub(crate) fn watch(&self) -> &Watch {
         &self.watch
     }
 
     /// Whether a kind that nothing waits for is not there, and all that was known of it was
     /// delivered.
-    pub fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         self.kind.is_none() && self.watch.is_absent() && !self.has_news()
     }
 
     /// This process leads: what the previous leader wrote last must be known before anything is
     /// decided.
-    pub fn lead(&mut self) {
+    pub(crate) fn lead(&mut self) {
         if self.newest == Newest::NotWanted {
             self.newest = Newest::Due;
         }
     }
 
     /// Adds the requests that are due to `asks`. Returns when to call again at the latest.
-    pub fn drive(
+    pub(crate) fn drive(
         &mut self,
         now: Instant,
         random: &mut impl FnMut() -> u64,
@@ -252,7 +254,7 @@ impl Feed {
     }
 
     /// Takes in what came back of the request with this number. Returns whether it was awaited.
-    pub fn hear(&mut self, now: Instant, number: u64, heard: Heard, random: u64) -> bool {
+    pub(crate) fn hear(&mut self, now: Instant, number: u64, heard: Heard, random: u64) -> bool {
         if let Newest::Asked(asked, _) = self.newest
             && asked == number
         {
@@ -307,7 +309,7 @@ impl Feed {
     }
 
     /// Whether there is anything to deliver.
-    pub fn has_news(&self) -> bool {
+    pub(crate) fn has_news(&self) -> bool {
         self.watch.pending() > 0
             || self.audit_begins
             || !self.audits.is_empty()
@@ -328,7 +330,7 @@ impl Feed {
 
     /// All that the scheduler does not know yet. All that has come since an audit was asked for has
     /// come while it runs.
-    pub fn deliver(&mut self) -> Delivery {
+    pub(crate) fn deliver(&mut self) -> Delivery {
         self.told = self.state();
         let changes = self.watch.take_changes().into_iter().map(Event::Object);
         let begins = std::mem::take(&mut self.audit_begins);

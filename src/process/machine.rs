@@ -14,7 +14,7 @@ use crate::scheduler::{Credit, Effect, Event, Op, Outcome, RepairOp, Reply, Sche
 use crate::watch::SILENCE_MAX;
 
 /// The process turns at least this often while it is well.
-pub const TURN_MAX: Duration = Duration::from_secs(10);
+pub(crate) const TURN_MAX: Duration = Duration::from_secs(10);
 /// How long the end waits for the answers to calls.
 const ANSWERS_WAIT_MAX: Duration = Duration::from_secs(5);
 /// After so many turns in a row that came to nothing, though the next was due at once, each one
@@ -24,7 +24,7 @@ const IDLE_PAUSE: Duration = Duration::from_millis(10);
 
 /// Whether this process may write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub(crate) enum Standing {
     /// Another one leads, or nobody does.
     Standby,
     Leading(Term),
@@ -34,7 +34,7 @@ pub enum Standing {
 
 /// What comes after a turn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ProcessStep {
+pub(crate) enum ProcessStep {
     /// Turn again once something happens, or then at the latest.
     Wait(Instant),
     /// The lease is lost, and the process ends at once.
@@ -47,14 +47,14 @@ pub enum ProcessStep {
 }
 
 /// Sees all that goes into the scheduler and comes out of it.
-pub trait Tap {
+pub(crate) trait Tap {
     fn observe(&mut self, at: Instant, event: &Event);
 
     fn advance(&mut self, now: Instant, credit: Credit, effects: &[Effect]);
 }
 
 /// The scheduler, with all that decides what it is told and what it may do.
-pub struct Process {
+pub(crate) struct Process {
     scheduler: Scheduler,
     calls: CallSlots,
     tap: Option<Box<dyn Tap + Send>>,
@@ -76,7 +76,7 @@ pub struct Process {
 
 impl Standing {
     /// What follows from a step of the election, in this term.
-    pub fn after(step: &lease::ElectionStep, term: Option<Term>) -> Self {
+    pub(crate) fn after(step: &lease::ElectionStep, term: Option<Term>) -> Self {
         match (step, term) {
             (lease::ElectionStep::Lost, _) => Self::Lost,
             (_, Some(term)) => Self::Leading(term),
@@ -88,7 +88,7 @@ impl Standing {
 impl Process {
     /// A process that is one of several where `elects` is true: then it writes nothing before it
     /// leads.
-    pub fn new(
+    pub(crate) fn new(
         scheduler: Scheduler,
         calls: CallSlots,
         elects: bool,
@@ -114,27 +114,27 @@ impl Process {
         process
     }
 
-    pub fn scheduler(&self) -> &Scheduler {
+    pub(crate) fn scheduler(&self) -> &Scheduler {
         &self.scheduler
     }
 
     /// How many calls have no answer yet.
-    pub fn open_calls(&self) -> usize {
+    pub(crate) fn open_calls(&self) -> usize {
         self.calls.open()
     }
 
     /// Whether every kind has been listed once.
-    pub fn is_synced(&self) -> bool {
+    pub(crate) fn is_synced(&self) -> bool {
         self.synced.len() == Kind::WATCHED.len()
     }
 
     /// Whether this process may write now.
-    pub fn leads(&self, now: Instant) -> bool {
+    pub(crate) fn leads(&self, now: Instant) -> bool {
         self.standing.is_none() || self.term.is_some_and(|term| !term.is_over(now))
     }
 
     /// Takes in what a feed delivers.
-    pub fn accept(&mut self, now: Instant, delivery: Delivery) {
+    pub(crate) fn accept(&mut self, now: Instant, delivery: Delivery) {
         let Delivery { kind, events, told } = delivery;
         for event in events {
             self.observe(now, event);
@@ -158,20 +158,20 @@ impl Process {
     }
 
     /// Takes in the answer to a call.
-    pub fn answer(&mut self, now: Instant, reply: Reply) {
+    pub(crate) fn answer(&mut self, now: Instant, reply: Reply) {
         if let Some(reply) = self.calls.answered(reply, now) {
             self.observe(now, Event::Reply(reply));
         }
     }
 
     /// The election has come to this.
-    pub fn stand(&mut self, standing: Standing) {
+    pub(crate) fn stand(&mut self, standing: Standing) {
         self.standing = Some(standing);
     }
 
     /// The process is to end. It decides nothing more, and waits for the answers to its calls, so
     /// that no binding is left in doubt.
-    pub fn stop(&mut self, now: Instant) {
+    pub(crate) fn stop(&mut self, now: Instant) {
         if planted(Bug::LoseStop) && self.calls.open() > 0 {
             return;
         }
@@ -179,7 +179,7 @@ impl Process {
     }
 
     /// Lets the scheduler decide, and adds to `out` what is to be carried out now.
-    pub fn turn(&mut self, now: Instant, out: &mut Vec<Effect>) -> ProcessStep {
+    pub(crate) fn turn(&mut self, now: Instant, out: &mut Vec<Effect>) -> ProcessStep {
         if self.standing == Some(Standing::Lost) {
             return ProcessStep::Lost;
         }

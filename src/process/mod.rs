@@ -19,12 +19,12 @@ mod series;
 #[cfg(test)]
 mod tests;
 
-pub use backlog::{EVENTS_MAX, PendingEvent, PolicyPatch, ReportJob, Statement, Written};
-pub use calls::{CALLS_MAX, CallSlots};
-pub use feed::{Ask, Delivery, Feed, Heard, Purpose};
-pub use machine::{Process, ProcessStep, Standing, TURN_MAX, Tap};
-pub use reports::{Reports, WRITERS};
-pub use series::{Action, Series, SeriesUpdate};
+pub(crate) use backlog::{PendingEvent, PolicyPatch, ReportJob, Statement, Written};
+pub(crate) use calls::CallSlots;
+pub(crate) use feed::{Ask, Delivery, Feed, Heard, Purpose};
+pub(crate) use machine::{Process, ProcessStep, Standing, Tap};
+pub(crate) use reports::{Reports, WRITERS};
+pub(crate) use series::{Action, Series};
 
 use std::time::Duration;
 
@@ -33,12 +33,12 @@ use crate::planted::{Bug, planted};
 use crate::scheduler::Outcome;
 
 /// Whether a call may still be sent.
-pub fn may_leave(not_after: Instant, now: Instant) -> bool {
+pub(crate) fn may_leave(not_after: Instant, now: Instant) -> bool {
     now < not_after || planted(Bug::SendLate)
 }
 
 /// What an HTTP status says of a call that was not carried out, or may have been.
-pub fn failure_of(code: u16, retry_after: Option<Duration>) -> Outcome {
+pub(crate) fn failure_of(code: u16, retry_after: Option<Duration>) -> Outcome {
     // From 500 on the API server, or a proxy before it, failed on the way.
     if code >= 500 && !planted(Bug::ServerErrorIsRefusal) {
         return Outcome::Unknown;

@@ -8,7 +8,7 @@ use crate::model::Str;
 use crate::scheduler::EffectId;
 
 /// Reports under way at the same time; fewer than bindings, so that those go first.
-pub const WRITERS: usize = 8;
+pub(crate) const WRITERS: usize = 8;
 /// While bindings are under way events take one writer, and another for so many that wait: a pod
 /// runs sooner, and the backlog still has all writers before it is full.
 const EVENTS_PER_WRITER: usize = EVENTS_MAX / WRITERS;
@@ -17,7 +17,7 @@ const WRITERS_OF_NAMESPACE: usize = 6;
 
 /// The reports that wait, and who writes.
 #[derive(Debug, Default)]
-pub struct Reports {
+pub(crate) struct Reports {
     backlog: Backlog,
     /// How many writers each namespace has.
     writers: FxHashMap<Str, usize>,
@@ -26,22 +26,22 @@ pub struct Reports {
 
 impl Reports {
     /// Returns the call that will not be made any more, because of this one.
-    pub fn add_condition(&mut self, statement: Statement) -> Option<EffectId> {
+    pub(crate) fn add_condition(&mut self, statement: Statement) -> Option<EffectId> {
         self.backlog.add_condition(statement)
     }
 
-    pub fn add_policy(&mut self, patch: PolicyPatch) {
+    pub(crate) fn add_policy(&mut self, patch: PolicyPatch) {
         self.backlog.add_policy(patch);
     }
 
     /// Returns whether another event had to make room.
-    pub fn add_event(&mut self, happening: PendingEvent) -> bool {
+    pub(crate) fn add_event(&mut self, happening: PendingEvent) -> bool {
         self.backlog.add_event(happening)
     }
 
     /// What a free writer writes next, while bindings are under way or not. It counts as busy until
     /// it has written.
-    pub fn next(&mut self, binding: bool) -> Option<ReportJob> {
+    pub(crate) fn next(&mut self, binding: bool) -> Option<ReportJob> {
         if !self.has_free_writer(binding) {
             return None;
         }
@@ -56,17 +56,17 @@ impl Reports {
     }
 
     /// Whether another writer could start now.
-    pub fn wants_writer(&self, binding: bool) -> bool {
+    pub(crate) fn wants_writer(&self, binding: bool) -> bool {
         !self.backlog.is_empty() && self.has_free_writer(binding)
     }
 
     /// A writer has written.
-    pub fn written(&mut self) {
+    pub(crate) fn written(&mut self) {
         self.busy = self.busy.saturating_sub(1);
     }
 
     /// A writer is done with a namespace, for which another may have waited.
-    pub fn leave(&mut self, namespace: &Str) {
+    pub(crate) fn leave(&mut self, namespace: &Str) {
         if let Some(writers) = self.writers.get_mut(namespace) {
             *writers -= 1;
             if *writers == 0 {
@@ -76,7 +76,7 @@ impl Reports {
     }
 
     /// Whether everything is written.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.backlog.is_empty() && self.busy == 0
     }
 
@@ -94,10 +94,12 @@ impl Reports {
 mod tests {
     use jiff::Timestamp;
 
-    use super::super::{SeriesUpdate, Written};
+    use super::super::Written;
+    use super::super::series::SeriesUpdate;
     use super::*;
+    use crate::lease::LeaseEpoch;
     use crate::model::{Instant, PodKey};
-    use crate::scheduler::{Condition, LeaseEpoch};
+    use crate::scheduler::Condition;
 
     fn with_events(events: usize) -> Reports {
         let mut reports = Reports::default();

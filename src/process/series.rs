@@ -20,7 +20,7 @@ const WRITE_EVERY: Duration = Duration::from_secs(60);
 
 /// The events that may happen again.
 #[derive(Debug, Default)]
-pub struct Series {
+pub(crate) struct Series {
     running: FxHashMap<Key, OpenSeries>,
     /// The keys by age, so that the oldest can make room.
     order: VecDeque<Key>,
@@ -47,7 +47,7 @@ struct OpenSeries {
 
 /// What to do about an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Action {
+pub(crate) enum Action {
     Create,
     Write(SeriesUpdate),
     /// It has been counted, and is written later.
@@ -56,7 +56,7 @@ pub enum Action {
 
 /// A series to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SeriesUpdate {
+pub(crate) struct SeriesUpdate {
     pub pod: PodKey,
     pub name: String,
     pub count: u32,
@@ -65,7 +65,13 @@ pub struct SeriesUpdate {
 
 impl Series {
     /// An event happened. If it is new, `name` is what it will be called.
-    pub fn happened(&mut self, note: &Note, name: &str, now: Instant, wall: Timestamp) -> Action {
+    pub(crate) fn happened(
+        &mut self,
+        note: &Note,
+        name: &str,
+        now: Instant,
+        wall: Timestamp,
+    ) -> Action {
         // A success happens once.
         if &*note.type_ != "Warning" {
             return Action::Create;
@@ -92,7 +98,7 @@ impl Series {
     }
 
     /// The series that have grown and were not written for a while. Forgets those that ended.
-    pub fn due(&mut self, now: Instant) -> Vec<SeriesUpdate> {
+    pub(crate) fn due(&mut self, now: Instant) -> Vec<SeriesUpdate> {
         let mut due = Vec::new();
         for key in &self.order {
             let Some(run) = self.running.get_mut(key) else {
@@ -110,7 +116,7 @@ impl Series {
 
     /// An event is not there: it was refused, or has expired. It is made anew when it happens
     /// again.
-    pub fn forget(&mut self, name: &str) {
+    pub(crate) fn forget(&mut self, name: &str) {
         self.running.retain(|_, run| run.name != name);
         let running = &self.running;
         self.order.retain(|key| running.contains_key(key));

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// The shortest and the longest back-off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct BackoffLimits {
+pub(crate) struct BackoffLimits {
     pub initial: Duration,
     pub max: Duration,
 }
@@ -17,7 +17,7 @@ impl Default for BackoffLimits {
 
 impl BackoffLimits {
     /// The back-off after `count` failed attempts. It doubles with each one, up to the longest.
-    pub fn backoff(&self, count: u32) -> Duration {
+    pub(crate) fn backoff(&self, count: u32) -> Duration {
         let Some(doublings) = count.checked_sub(1) else {
             return Duration::ZERO;
         };

@@ -1,12 +1,11 @@
-//! Pods that would be next, but have to wait for calls. Released names call them "held", which has
-//! nothing to do with holds.
+//! Pods that would be next, but have to wait for calls.
 
 use super::{Origin, Queue, Section, SortKey};
 use crate::model::Str;
 
 impl Queue {
     /// Defers the last pod from `pop`. It was not tried, and keeps its place.
-    pub fn hold(&mut self, uid: &str, origin: Origin) {
+    pub(crate) fn defer(&mut self, uid: &str, origin: Origin) {
         self.park(uid);
         self.move_to_deferred(uid, origin);
     }
@@ -19,20 +18,20 @@ impl Queue {
     }
 
     /// Notes that an event has reported that the pod is deferred.
-    pub fn note_held_reported(&mut self, uid: &str) {
+    pub(crate) fn note_deferral_reported(&mut self, uid: &str) {
         if let Some(queued) = self.pods.get_mut(uid) {
-            queued.is_held_reported = true;
+            queued.is_deferral_reported = true;
         }
     }
 
     /// Activates deferred pods, as many as each namespace and controller has room for.
-    pub fn release(&mut self, room_of: impl Fn(&Origin) -> u32) {
-        let released: Vec<(SortKey, Str)> = self
+    pub(crate) fn resume(&mut self, room_of: impl Fn(&Origin) -> u32) {
+        let resumed: Vec<(SortKey, Str)> = self
             .deferred
             .iter()
             .flat_map(|(origin, pods)| pods.iter().take(room_of(origin) as usize).cloned())
             .collect();
-        for (key, uid) in released {
+        for (key, uid) in resumed {
             self.move_to(&uid, Section::Active(key));
         }
     }

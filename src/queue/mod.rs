@@ -32,9 +32,9 @@ use std::time::Duration;
 
 use rustc_hash::FxHashMap;
 
-pub use self::backoff::BackoffLimits;
-pub use self::origin::Origin;
-pub use self::pod::QueuedPod;
+pub(crate) use self::backoff::BackoffLimits;
+pub(crate) use self::origin::Origin;
+pub(crate) use self::pod::QueuedPod;
 use self::pod::{Refusers, Section};
 use crate::framework::{ClusterEvent, Hint, QueueSortPlugin};
 use crate::metrics;
@@ -46,17 +46,17 @@ use crate::snapshot::PodInfo;
 ///
 /// This rescues a pod whose plugin has overlooked a helpful event. Five minutes is kube-scheduler's
 /// default.
-pub const UNSCHEDULABLE_MAX: Duration = Duration::from_secs(5 * 60);
+pub(crate) const UNSCHEDULABLE_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// The longest back-off after an attempt or a binding that failed. The pod itself is valid, and
 /// should be bound soon after the problem is solved.
 ///
 /// The value is a judgement. With the default back-off it gives pauses of 1, 2 and 4 seconds, and a
 /// lower one would send more retries to an API server that is already failing.
-pub const FAILED_BACKOFF_MAX: Duration = Duration::from_secs(4);
+pub(crate) const FAILED_BACKOFF_MAX: Duration = Duration::from_secs(4);
 
 /// The pending pods.
-pub struct Queue {
+pub(crate) struct Queue {
     sort: Arc<dyn QueueSortPlugin>,
     limits: BackoffLimits,
     pods: FxHashMap<Str, QueuedPod>,
@@ -87,16 +87,16 @@ type Place = (Instant, u64);
 
 /// The number of pods in each queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Lengths {
+pub(crate) struct Lengths {
     pub active: usize,
     pub backoff: usize,
     pub unschedulable: usize,
     pub gated: usize,
-    pub held: usize,
+    pub deferred: usize,
 }
 
 impl Queue {
-    pub fn new(sort: Arc<dyn QueueSortPlugin>, limits: BackoffLimits) -> Self {
+    pub(crate) fn new(sort: Arc<dyn QueueSortPlugin>, limits: BackoffLimits) -> Self {
         Self {
             sort,
             limits,
@@ -113,7 +113,7 @@ impl Queue {
     }
 
     /// Adds a new pod. A gated pod waits until it changes.
-    pub fn add(&mut self, pod: Arc<PodInfo>, gate: Option<Str>, now: Instant) {
+    pub(crate) fn add(&mut self, pod: Arc<PodInfo>, gate: Option<Str>, now: Instant) {
         self.remove(&pod.uid);
         self.turns += 1;
         let uid = pod.uid.clone();
@@ -124,7 +124,7 @@ impl Queue {
             refused: 0,
             failed: 0,
             no_answer: 0,
-            is_held_reported: false,
+            is_deferral_reported: false,
             since: now,
             turn: self.turns,
             rejectors: gate.iter().cloned().collect(),
@@ -146,7 +146,7 @@ impl Queue {
 
     /// Updates a pending pod. `gate` is the plugin that gates it now, `event` is the name of the
     /// change, and `hint` tells whether the change may help.
-    pub fn update(
+    pub(crate) fn update(
         &mut self,
         pod: &Arc<PodInfo>,
         gate: Option<Str>,
@@ -184,21 +184,21 @@ impl Queue {
         }
     }
 
-    pub fn remove(&mut self, uid: &str) -> Option<QueuedPod> {
+    pub(crate) fn remove(&mut self, uid: &str) -> Option<QueuedPod> {
         self.leave_place(uid);
         let queued = self.pods.remove(uid)?;
         self.patient.retain(|(_, waiting)| **waiting != *uid);
         Some(queued)
     }
 
-    pub fn get(&self, uid: &str) -> Option<&QueuedPod> {
+    pub(crate) fn get(&self, uid: &str) -> Option<&QueuedPod> {
         self.pods.get(uid)
     }
 
     /// The next pod to schedule. It stays in the queue's list until it is removed or put back.
     ///
     /// If no pod is active, a rejected pod does not have to wait for the end of its back-off.
-    pub fn pop(&mut self, now: Instant) -> Option<QueuedPod> {
+    pub(crate) fn pop(&mut self, now: Instant) -> Option<QueuedPod> {
         self.flush(now);
         let next = self.active.first().map(|(_, uid)| uid);
         if next.is_none() && !self.backoff.is_empty() {
@@ -212,7 +212,7 @@ impl Queue {
     }
 
     /// Puts back a pod for which no node fits. It waits for an event that may help.
-    pub fn refuse(&mut self, uid: &str, rejectors: BTreeSet<Str>, now: Instant) {
+    pub(crate) fn refuse(&mut self, uid: &str, rejectors: BTreeSet<Str>, now: Instant) {
         self.set_rejectors(uid, rejectors);
         self.turns += 1;
         let Some(queued) = self.pods.get_mut(uid) else {
@@ -228,7 +228,12 @@ impl Queue {
 
     /// Puts back a pod that is preempting others. No event wakes it until `note_evicted` is called.
     /// It keeps its count of failures, so its back-off grows if evictions are refused repeatedly.
-    pub fn refuse_until_evicted(&mut self, uid: &str, rejectors: BTreeSet<Str>, now: Instant) {
+    pub(crate) fn refuse_until_evicted(
+        &mut self,
+        uid: &str,
+        rejectors: BTreeSet<Str>,
+        now: Instant,
+    ) {
         let failed = self.pods.get(uid).map_or(0, |queued| queued.failed);
         self.refuse(uid, rejectors, now);
         if let Some(queued) = self.pods.get_mut(uid) {
@@ -239,7 +244,7 @@ impl Queue {
 
     /// Notes that all victims of this pod's preemption are terminating. The pod is retried at once
     /// if a helpful event arrived during the evictions.
-    pub fn note_evicted(&mut self, uid: &str) {
+    pub(crate) fn note_evicted(&mut self, uid: &str) {
         let missed = self.pods.get_mut(uid).and_then(|queued| queued.missed.take());
         if missed == Some(true) {
             self.retry(uid);
@@ -248,7 +253,7 @@ impl Queue {
 
     /// Puts back a pod that waits for a better node. It is tried again at `until`, or earlier if an
     /// event wakes it.
-    pub fn wait_until(&mut self, uid: &Str, plugin: Str, until: Instant, now: Instant) {
+    pub(crate) fn wait_until(&mut self, uid: &Str, plugin: Str, until: Instant, now: Instant) {
         self.refuse(uid, [plugin].into(), now);
         self.retry_at(uid, until);
     }
@@ -259,12 +264,12 @@ impl Queue {
     }
 
     /// Whether a pod waits for a better node.
-    pub fn is_patient(&self) -> bool {
+    pub(crate) fn is_patient(&self) -> bool {
         !self.patient.is_empty()
     }
 
     /// Puts back a pod whose attempt or binding failed. It is tried again after a back-off.
-    pub fn fail(&mut self, uid: &str, now: Instant) {
+    pub(crate) fn fail(&mut self, uid: &str, now: Instant) {
         self.set_rejectors(uid, BTreeSet::new());
         self.turns += 1;
         let Some(queued) = self.pods.get_mut(uid) else {
@@ -281,21 +286,21 @@ impl Queue {
     }
 
     /// Notes that the outcome of a binding is unknown.
-    pub fn note_no_answer(&mut self, uid: &str) {
+    pub(crate) fn note_no_answer(&mut self, uid: &str) {
         if let Some(queued) = self.pods.get_mut(uid) {
             queued.no_answer = queued.no_answer.saturating_add(1);
         }
     }
 
     /// Notes that the pod failed on a node, so that other nodes are tried first.
-    pub fn note_failure_on(&mut self, uid: &str, node: &Str) {
+    pub(crate) fn note_failure_on(&mut self, uid: &str, node: &Str) {
         if let Some(queued) = self.pods.get_mut(uid) {
             queued.failed_on.insert(node.clone());
         }
     }
 
     /// Returns a pod that was popped but not tried to its old position in the active queue.
-    pub fn put_back(&mut self, uid: &str) {
+    pub(crate) fn put_back(&mut self, uid: &str) {
         self.activate(uid);
     }
 
@@ -312,7 +317,7 @@ impl Queue {
     }
 
     /// Makes an unschedulable pod active at once, without an event or a back-off.
-    pub fn retry(&mut self, uid: &str) {
+    pub(crate) fn retry(&mut self, uid: &str) {
         if let Some(Section::Unschedulable(_)) = self.pods.get(uid).map(|queued| &queued.section) {
             self.activate(uid);
         }
@@ -321,7 +326,7 @@ impl Queue {
     /// Wakes the unschedulable pods that the event may help. `may_help` is asked once for all pods
     /// that the same plugins of a profile have rejected. If it agrees, `hint` is asked for each
     /// pod.
-    pub fn on_event(
+    pub(crate) fn on_event(
         &mut self,
         event: &ClusterEvent<'_>,
         may_help: impl Fn(&Str, &BTreeSet<Str>) -> bool,
@@ -349,7 +354,7 @@ impl Queue {
     }
 
     /// When the next pod can be popped, if nothing else happens.
-    pub fn next_wake(&self, now: Instant) -> Option<Instant> {
+    pub(crate) fn next_wake(&self, now: Instant) -> Option<Instant> {
         if !self.active.is_empty() || !self.backoff.is_empty() {
             return Some(now);
         }
@@ -360,13 +365,13 @@ impl Queue {
         [backoff, flush, patient].into_iter().flatten().min()
     }
 
-    pub fn lengths(&self) -> Lengths {
+    pub(crate) fn lengths(&self) -> Lengths {
         Lengths {
             active: self.active.len(),
             backoff: self.backoff.len() + self.failing.len(),
             unschedulable: self.unschedulable.values().map(BTreeSet::len).sum(),
             gated: self.gated.len(),
-            held: self.deferred.values().map(BTreeSet::len).sum(),
+            deferred: self.deferred.values().map(BTreeSet::len).sum(),
         }
     }
 
@@ -375,11 +380,11 @@ impl Queue {
         self.pods.keys().chain(self.patient.iter().map(|(_, uid)| uid))
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.pods.len()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.pods.is_empty()
     }
 

@@ -8,7 +8,7 @@ use crate::snapshot::PodInfo;
 
 /// A namespace, or a controller in it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Origin {
+pub(crate) enum Origin {
     Namespace(Str),
     /// The namespace and the uid of the controller.
     Owner(Str, Str),
@@ -16,7 +16,7 @@ pub enum Origin {
 
 impl Origin {
     /// The controller and the namespace of a pod, in this order.
-    pub fn of(pod: &PodInfo) -> impl Iterator<Item = Self> + use<> {
+    pub(crate) fn of(pod: &PodInfo) -> impl Iterator<Item = Self> + use<> {
         let namespace = &pod.key.namespace;
         let owner = pod
             .template

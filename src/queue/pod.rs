@@ -12,7 +12,7 @@ pub(super) type Refusers = (Str, BTreeSet<Str>);
 
 /// A pending pod.
 #[derive(Clone, Debug)]
-pub struct QueuedPod {
+pub(crate) struct QueuedPod {
     pub pod: Arc<PodInfo>,
     /// When the pod was first seen.
     pub first_seen: Instant,
@@ -24,7 +24,7 @@ pub struct QueuedPod {
     /// How many of the last bindings in a row got no answer.
     pub no_answer: u32,
     /// Whether an event has reported that the pod is deferred.
-    pub is_held_reported: bool,
+    pub is_deferral_reported: bool,
     /// The end of the last attempt, or the time when the pod was added.
     pub(super) since: Instant,
     /// The order of the pods whose last attempts ended at the same time.
@@ -51,7 +51,7 @@ pub(super) enum Section {
 
 impl QueuedPod {
     /// Whether a plugin keeps the pod out of the queue.
-    pub fn is_gated(&self) -> bool {
+    pub(crate) fn is_gated(&self) -> bool {
         self.section == Section::Gated
     }
 

@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use super::caveats::ASK;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
-use crate::analysis::audit::{GroupReport, Names};
+use crate::analysis::audit::GroupReport;
+use crate::analysis::words::Names;
 use crate::groups::{Fact, Origin};
 use crate::steps::printable;
 

@@ -63,7 +63,7 @@ pub(crate) struct BenchReport {
 }
 
 impl BenchReport {
-    pub fn new(seeds: Range<u64>, load_percent: u64, clusters: Vec<ClusterResults>) -> Self {
+    pub(crate) fn new(seeds: Range<u64>, load_percent: u64, clusters: Vec<ClusterResults>) -> Self {
         let runs = clusters.iter().take(1).flat_map(|cluster| &cluster.runs);
         let strategies = runs.filter(|run| run.seed == seeds.start).map(|run| run.strategy.clone());
         let strategies: Vec<String> = strategies.collect();
@@ -73,7 +73,7 @@ impl BenchReport {
         Self { schema: SCHEMA, seeds, load_percent, strategies, situations, clusters }
     }
 
-    pub fn text(&self, is_verbose: bool, screen: &Screen) -> String {
+    pub(crate) fn text(&self, is_verbose: bool, screen: &Screen) -> String {
         let mut text = screen.headline(&self.headline()) + &screen.wrap("", &self.capacity());
         text.extend(self.bars().iter().map(|bars| bars.text(screen)));
         let mut notes = [vec![self.source()], self.notes()].concat();
@@ -87,7 +87,7 @@ impl BenchReport {
     }
 
     /// A row for each cluster, strategy and seed.
-    pub fn csv(&self) -> Result<String, csv::Error> {
+    pub(crate) fn csv(&self) -> Result<String, csv::Error> {
         csv_of_several(self.clusters.iter().flat_map(|cluster| {
             let runs = cluster.runs.iter();
             runs.map(|run| (&*cluster.name, &*run.strategy, run.seed, run.figures.clone()))
@@ -95,7 +95,7 @@ impl BenchReport {
     }
 
     /// A page without a script.
-    pub fn page(&self) -> Result<String, PageError> {
+    pub(crate) fn page(&self) -> Result<String, PageError> {
         let plots = self.clusters.iter().map(|cluster| Plot::of(cluster, &self.strategies));
         let values = context! {
             headline => self.headline(),

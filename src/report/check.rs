@@ -11,7 +11,7 @@ use crate::steps::{self, Label, Step};
 /// One thing that has to be right.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Check {
+pub(crate) struct Check {
     pub name: &'static str,
     pub state: CheckState,
     pub text: String,
@@ -21,7 +21,7 @@ pub struct Check {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub enum CheckState {
+pub(crate) enum CheckState {
     Good,
     Problem,
     /// Nobody can tell, or it does not matter here.
@@ -76,11 +76,6 @@ impl AdvisedCheck {
             is_obstacle: false,
         }
     }
-}
-
-pub fn check_text(checks: &[Check], screen: &Screen) -> String {
-    let card = |check: &Check| card(check).command(Label::Run, check.command.clone());
-    render(&checks.iter().map(|check| (check, card(check))).collect::<Vec<_>>(), false, screen)
 }
 
 pub(crate) fn advised_text(

@@ -22,12 +22,8 @@ const NODES_QUOTED_MAX: usize = 3;
 const ADD_NODE: &str = "add a node like the drained one, in the same zone";
 const UNCORDON: &str = "keep the node, and uncordon it as soon as its maintenance is over";
 
-pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
-    drain_text_for(report, "", false, &Invocation::plain(), screen)
-}
-
 /// `caveat` ends the text.
-pub(crate) fn drain_text_for(
+pub(crate) fn drain_text(
     report: &DrainReport,
     caveat: &str,
     is_verbose: bool,

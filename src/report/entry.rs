@@ -2,9 +2,9 @@
 
 use super::card::{Card, Depth};
 use super::invocation::Invocation;
-use crate::analysis::audit::{Finding, Names, Severity};
+use crate::analysis::audit::{Finding, Severity};
 use crate::analysis::gist::{Gist, Subject};
-use crate::analysis::words::database;
+use crate::analysis::words::{Names, database};
 use crate::model::Place;
 use crate::steps::{Command, Label, Step};
 

@@ -10,7 +10,7 @@ use crate::steps::{Action, Label, all_by_hand};
 
 /// A change for a database.
 #[derive(Clone, Copy)]
-pub struct Fix<'a> {
+pub(crate) struct Fix<'a> {
     /// What the change repairs.
     pub finding: &'a Finding,
     pub patch: &'a [Operation],
@@ -20,7 +20,7 @@ pub struct Fix<'a> {
 }
 
 /// The changes for a database, the most important first, with all their commands.
-pub fn fixes_text(
+pub(crate) fn fixes_text(
     database: &str,
     changes: &[Fix<'_>],
     invocation: &Invocation,

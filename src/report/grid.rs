@@ -69,7 +69,12 @@ struct ColumnHeader<'a> {
 }
 
 /// The map of these databases, with what is down or not known.
-pub fn grid(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Screen) -> String {
+pub(crate) fn grid(
+    map: &Map,
+    health: &MapHealth,
+    databases: &[&Database],
+    screen: &Screen,
+) -> String {
     let nodes = &NodeNames::from_iter(map.hosts.iter().map(|host| &host.name));
     let (names, databases): (Vec<&str>, Vec<&Database>) = rows(map, health, databases).unzip();
     let databases = databases.as_slice();

@@ -8,10 +8,10 @@
 use std::collections::BTreeSet;
 
 use super::Invocation;
-use crate::analysis::audit::{Names, level_word};
 use crate::analysis::present::Present;
 use crate::analysis::verdict::Verdict;
-use crate::analysis::words::{NAMED_MAX, database};
+use crate::analysis::words;
+use crate::analysis::words::{NAMED_MAX, Names, database};
 use crate::groups::Outage;
 use crate::model::{Str, all_of, any_of, counted};
 use crate::placement::map::{DECLARED, Database, Map};
@@ -28,12 +28,7 @@ pub(crate) struct Unread<'a> {
 }
 
 /// For example `2 of 6 databases would stop if a single host or rack failed.`
-pub fn headline(map: &Map) -> String {
-    headline_now(map, &MapHealth::default())
-}
-
-/// The headline of a map in which something may be down or not known.
-pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
+pub fn headline(map: &Map, health: &MapHealth) -> String {
     let verdict = Verdict::of(map, health);
     let [down, at_risk, fragile, unknown, guessed] =
         [Rating::Down, Rating::AtRisk, Rating::Fragile, Rating::Unknown, Rating::Guessed]
@@ -207,5 +202,5 @@ fn levels(map: &Map) -> Vec<&str> {
 
 /// The word that reports use for a domain of this level, such as `zone`.
 pub(super) fn word(level: &str) -> &str {
-    if level == DECLARED { "declared domain" } else { level_word(level) }
+    if level == DECLARED { "declared domain" } else { words::level(level) }
 }

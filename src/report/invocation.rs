@@ -3,9 +3,6 @@
 use crate::model::{NodeNames, Str};
 use crate::steps::{Command, quote};
 
-/// What commands of this program start with in results, which do not know how the user calls it.
-const OWN: &str = "quorate ";
-
 /// The program, and the flags that select the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invocation {
@@ -27,7 +24,7 @@ impl Invocation {
     }
 
     /// For text that does not know how the user has called the program.
-    pub(crate) fn plain() -> Self {
+    pub fn plain() -> Self {
         Self::new("quorate", Vec::new())
     }
 
@@ -60,19 +57,6 @@ impl Invocation {
         command.connect(&self.connection());
         command.line_with(&self.program)
     }
-
-    /// A command of a result, so that it works when copied.
-    pub fn complete(&self, command: &str) -> String {
-        match command.strip_prefix(OWN) {
-            Some(arguments) => self.command(arguments.split(' ')),
-            None => command.to_owned(),
-        }
-    }
-
-    /// Whether a command of a result calls this program.
-    pub fn is_own(command: &str) -> bool {
-        command.starts_with(OWN)
-    }
 }
 
 #[cfg(test)]
@@ -85,7 +69,5 @@ mod tests {
         let invocation = Invocation::new("kubectl quorate", dump.to_vec());
         let expected = r#"kubectl quorate fix shop/db --snapshot "my dump's.json""#;
         assert_eq!(invocation.command(["fix", "shop/db"]), expected);
-        assert_eq!(invocation.complete("quorate fix shop/db"), expected);
-        assert_eq!(invocation.complete("kubectl get pods"), "kubectl get pods");
     }
 }

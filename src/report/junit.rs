@@ -25,11 +25,7 @@ struct Test<'a> {
     skipped: Option<&'a str>,
 }
 
-pub fn junit(report: &AuditReport) -> Result<String, Error> {
-    junit_failing_on(report, &[Gate::Risk, Gate::Down])
-}
-
-pub(crate) fn junit_failing_on(report: &AuditReport, gates: &[Gate]) -> Result<String, Error> {
+pub(crate) fn junit(report: &AuditReport, gates: &[Gate]) -> Result<String, Error> {
     let matches =
         |gates: &[Gate], finding: &Finding| gates.iter().any(|gate| gate.fails(report, finding));
     let mut findings: BTreeMap<Option<&str>, Vec<&Finding>> = BTreeMap::new();

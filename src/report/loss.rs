@@ -34,10 +34,6 @@ pub(crate) struct LossView<'a> {
 }
 
 /// Which databases of a namespace, or of all, stop if the given failure domains fail.
-pub fn if_lost_text(if_lost: &IfLost, namespace: Option<&str>, screen: &Screen) -> String {
-    loss_text(if_lost, namespace, &Invocation::plain(), screen)
-}
-
 pub(super) fn loss_text(
     if_lost: &IfLost,
     namespace: Option<&str>,

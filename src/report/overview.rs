@@ -6,7 +6,7 @@ use super::attention::excerpts;
 use super::caveats::{Assumptions, domain_lines, gap_lines, zones_text};
 use super::entry::Entry;
 use super::grid::grid;
-use super::headline::{headline_now, names};
+use super::headline::{headline, names};
 use super::invocation::Invocation;
 use super::loss::loss_text;
 use super::screen::Screen;
@@ -30,13 +30,9 @@ pub struct Overview<'a> {
 }
 
 impl Overview<'_> {
-    pub fn text(&self) -> String {
-        self.text_folding(None)
-    }
-
     /// If `zones` is given, one paragraph stands for the findings about example zones. These gates
     /// decide about the exit code.
-    pub(crate) fn text_folding(&self, zones: Option<&[Gate]>) -> String {
+    pub fn text(&self, zones: Option<&[Gate]>) -> String {
         let Self { map, report, screen, is_verbose, .. } = *self;
         let call = &self.invocation.with_nodes(map.hosts.iter().map(|host| &host.name));
         let is_shown = |finding: &&Finding| {
@@ -81,7 +77,7 @@ impl Overview<'_> {
         let accepted = report.accepted.iter().map(|accepted| &accepted.finding);
         let accepted =
             BTreeSet::from_iter(accepted.filter(|it| is_gap(it)).flat_map(|it| &it.group));
-        let mut text = screen.headline(&headline_now(map, health));
+        let mut text = screen.headline(&headline(map, health));
         text += &screen.paragraphs(&domain_lines(map, health));
         text += &screen.paragraphs(&gap_lines(map, health, |name| accepted.contains(name)));
         text += &unknown(&report.unknown, screen);

@@ -104,12 +104,8 @@ struct PageData<'a> {
 pub struct PageError(#[from] minijinja::Error);
 
 impl<'a> HtmlPage<'a> {
-    pub fn new(headline: &str, source: &'a str, map: &'a Map, findings: &'a [Finding]) -> Self {
-        Self::of_audit(headline, source, map, findings, &Invocation::plain())
-    }
-
-    /// The same, with commands that read the same input.
-    pub(crate) fn of_audit(
+    /// The page of an audit. Its commands read the same input as `call`.
+    pub fn new(
         headline: &str,
         source: &'a str,
         map: &'a Map,

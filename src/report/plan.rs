@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::card::{self, Card, Depth, PLACES_SHOWN_MAX, is_outlined};
 use super::caveats::caveat_lines;
 use super::grid::{grid, worst_first};
-use super::headline::{headline_now, names};
+use super::headline::{headline, names};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::topic::grouped;
@@ -24,7 +24,7 @@ const DATABASES_SHOWN_MAX: usize = 12;
 
 /// A plan, and the databases before and after it.
 #[derive(Clone, Copy)]
-pub struct PlanText<'a> {
+pub(crate) struct PlanText<'a> {
     pub plan: &'a Plan,
     pub today: &'a Map,
     pub afterwards: &'a Map,
@@ -43,13 +43,8 @@ pub(crate) struct PlanCall {
 }
 
 impl PlanText<'_> {
-    /// The text with all steps and their commands.
-    pub fn text(&self) -> String {
-        self.text_with(&Default::default())
-    }
-
-    /// The text, with what is down or not known today and afterwards.
-    pub(crate) fn text_with(&self, health: &[MapHealth; 2]) -> String {
+    /// All steps and their commands, with what is down or not known today and afterwards.
+    pub(crate) fn text(&self, health: &[MapHealth; 2]) -> String {
         let mut text = self.opening(health);
         let cards = self.cards(Depth::Commands);
         if self.plan.moves.iter().any(|moved| moved.database != self.plan.moves[0].database) {
@@ -147,7 +142,7 @@ impl PlanText<'_> {
 
     /// What one failure would stop today, and after the moves.
     pub(super) fn verdict(&self, health: &MapHealth) -> String {
-        let today = headline_now(self.today, health);
+        let today = headline(self.today, health);
         let moves = self.plan.moves.len();
         let rebuilt = self.plan.moves.iter().filter(|one| one.is_rebuild());
         let rebuilt = Vec::from_iter(rebuilt.map(|one| database(&one.database)));

@@ -18,7 +18,7 @@ const RELATED_MAX: usize = 100;
 
 /// The result of an audit. `source` is where the cluster comes from. Accepted findings are left
 /// out, because GitHub ignores suppressions.
-pub fn sarif(report: &AuditReport, source: &str) -> Value {
+pub(crate) fn sarif(report: &AuditReport, source: &str) -> Value {
     let kinds: BTreeSet<FindingKind> = report.findings.iter().map(|finding| finding.kind).collect();
     let rules = kinds.into_iter().map(rule);
 

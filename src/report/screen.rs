@@ -6,7 +6,7 @@ use textwrap::{Options, WordSplitter};
 use crate::steps::printable;
 
 /// The width of text that does not go to a terminal.
-pub const COLUMNS: usize = 80;
+pub(crate) const COLUMNS: usize = 80;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Screen {
@@ -16,7 +16,7 @@ pub struct Screen {
 
 /// What a colour means. Text says the same without it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tone {
+pub(crate) enum Tone {
     Headline,
     Danger,
     Warning,
@@ -47,7 +47,7 @@ impl Tone {
 
 impl Screen {
     /// Colours one or more lines, and escapes the control characters within them.
-    pub fn paint(&self, tone: Tone, text: &str) -> String {
+    pub(crate) fn paint(&self, tone: Tone, text: &str) -> String {
         let style = if self.is_colored { tone.style() } else { Style::new() };
         format!("{style}{}{style:#}", printable_lines(text))
     }
@@ -90,7 +90,7 @@ impl Screen {
 
     /// Breaks a text into lines that fit, and ends it with a line break. Words stay whole, so that
     /// field paths can be copied. Control characters and line breaks in the text are escaped.
-    pub fn wrap(&self, indent: &str, text: &str) -> String {
+    pub(crate) fn wrap(&self, indent: &str, text: &str) -> String {
         let options = Options::new(self.columns)
             .initial_indent(indent)
             .subsequent_indent(indent)

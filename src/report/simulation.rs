@@ -30,7 +30,7 @@ pub(crate) struct SimulationView<'a> {
 }
 
 impl<'a> SimulationView<'a> {
-    pub fn new(report: &'a SimulationReport, compares_configurations: bool) -> Self {
+    pub(crate) fn new(report: &'a SimulationReport, compares_configurations: bool) -> Self {
         let mut rows: Vec<_> = report.compare.iter().collect();
         if report.is_idle() {
             rows.truncate(1);
@@ -44,7 +44,7 @@ impl<'a> SimulationView<'a> {
         Self { report, series: series.collect(), rows }
     }
 
-    pub fn verdict(&self) -> String {
+    pub(crate) fn verdict(&self) -> String {
         let now = &self.report.today.as_ref().unwrap_or(&self.report.summary).health_now;
         let caveat = " All figures assume healthy members, but some are down now: see the audit.";
         let is_ailing = now.databases.values().any(|health| !health.down.is_empty());
@@ -63,7 +63,7 @@ impl<'a> SimulationView<'a> {
     }
 
     /// The sentences below the verdict.
-    pub fn notes(&self) -> Vec<String> {
+    pub(crate) fn notes(&self) -> Vec<String> {
         let SimulationReport { summary, today, notes, ignored, .. } = self.report;
         let mut lines = Vec::from_iter(today.as_ref().map(as_placed));
         lines.extend(self.beyond_help());
@@ -81,7 +81,7 @@ impl<'a> SimulationView<'a> {
         lines
     }
 
-    pub fn table(&self, is_verbose: bool, screen: &Screen) -> String {
+    pub(crate) fn table(&self, is_verbose: bool, screen: &Screen) -> String {
         match is_verbose {
             true => self.cells().text(screen),
             false => Cells::of(&Column::beside_verdict(&self.series), &self.series).brief(screen),
@@ -103,7 +103,7 @@ impl<'a> SimulationView<'a> {
     }
 
     /// What all nodes share, and what is not known.
-    pub fn caveats(&self, screen: &Screen) -> String {
+    pub(crate) fn caveats(&self, screen: &Screen) -> String {
         let first = self.maps().next();
         screen.paragraphs(
             &first.map_or(Vec::new(), |(row, map)| caveat_lines(map, &row.summary.health)),
@@ -111,7 +111,7 @@ impl<'a> SimulationView<'a> {
     }
 
     /// The map of each strategy, with at most `most` rows. All have the same rows, the worst first.
-    pub fn maps_text(&self, most: usize, screen: &Screen) -> String {
+    pub(crate) fn maps_text(&self, most: usize, screen: &Screen) -> String {
         let worst = grouped(self.worst_first(), |part| &part.name);
         let names = Vec::from_iter(worst.iter().take(most).map(|same| &same[0].name));
         let maps = self.maps().filter(|_| !names.is_empty()).map(|(row, map)| {
@@ -132,7 +132,7 @@ impl<'a> SimulationView<'a> {
         }
     }
 
-    pub fn page(&self) -> Result<String, PageError> {
+    pub(crate) fn page(&self) -> Result<String, PageError> {
         let titles: Vec<String> =
             self.maps().map(|(row, _)| format!("with {}", row.name)).collect();
         let placements = self.maps().zip(&titles).map(|((_, map), title)| Placement { title, map });
@@ -144,7 +144,7 @@ impl<'a> SimulationView<'a> {
     }
 
     /// A pod whose place is worth a look: the last new member of the worst database.
-    pub fn decisive_pod(&self) -> Option<String> {
+    pub(crate) fn decisive_pod(&self) -> Option<String> {
         let pods = &self.report.pods;
         let worst = self.worst_first().first().copied();
         let member = worst.and_then(|worst| {

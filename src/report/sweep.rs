@@ -49,7 +49,7 @@ struct Dot {
 }
 
 impl<'a> SweepView<'a> {
-    pub fn new(report: &'a SweepReport) -> Self {
+    pub(crate) fn new(report: &'a SweepReport) -> Self {
         let series = report.subject.strategies.iter().map(|name| {
             let runs = report.runs.iter().filter(|run| run.profile == *name);
             Series { name: title(name).into(), runs: runs.map(|it| it.figures.clone()).collect() }
@@ -57,18 +57,18 @@ impl<'a> SweepView<'a> {
         Self { report, series: series.collect() }
     }
 
-    pub fn verdict(&self) -> String {
+    pub(crate) fn verdict(&self) -> String {
         verdict::of_hours(&self.series)
             .or_else(|| verdict::of_placement(&self.series, None))
             .unwrap_or_else(|| "These are the results of all seeds.".to_owned())
     }
 
     /// With how many seeds each strategy leaves a database unsafe.
-    pub fn luck(&self) -> Option<String> {
+    pub(crate) fn luck(&self) -> Option<String> {
         verdict::of_luck(&self.series)
     }
 
-    pub fn text(&self, is_verbose: bool, screen: &Screen) -> String {
+    pub(crate) fn text(&self, is_verbose: bool, screen: &Screen) -> String {
         let notes = Vec::from_iter(self.luck().into_iter().chain([self.source()]));
         let mut text = screen.headline(&self.verdict()) + &screen.paragraphs(&notes);
         let bars = verdict::bars_of_hours(&self.series);
@@ -88,7 +88,7 @@ impl<'a> SweepView<'a> {
     }
 
     /// A page without a script.
-    pub fn page(&self) -> Result<String, PageError> {
+    pub(crate) fn page(&self) -> Result<String, PageError> {
         let (tables, columns): (Vec<_>, Vec<_>) = self.tables(true).into_iter().unzip();
         let plots: Vec<_> = columns.iter().flatten().map(|column| self.plot(column)).collect();
         let values = context! {

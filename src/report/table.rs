@@ -7,7 +7,7 @@ use comfy_table::{
 };
 
 /// An empty table of this width. Columns of numbers are aligned to the right.
-pub fn table(header: &[&str], numbers: Range<usize>, columns: usize) -> Table {
+pub(crate) fn table(header: &[&str], numbers: Range<usize>, columns: usize) -> Table {
     let rule = LineStyle::none().fill('─').junction('─');
     let mut table = Table::new();
     table.load_style(TableStyle::new().header_separator(rule)).set_header(header);

@@ -10,10 +10,10 @@ use super::screen::{Screen, Tone};
 use super::topic::grouped;
 use super::triage::Material;
 use super::why::{facts, first_advice, name, stopped_text, warnings};
-use crate::analysis::audit::{Finding, Names, Severity};
+use crate::analysis::audit::{Finding, Severity};
 use crate::analysis::explain::{Explanation, MissingPods, StoppedDatabase};
 use crate::analysis::gist::{Effect, Gist};
-use crate::analysis::words::{NAMED_MAX, database};
+use crate::analysis::words::{NAMED_MAX, Names, database};
 use crate::model::{Str, all_of};
 use crate::steps::{Action, Label, Step, summary};
 
@@ -27,11 +27,6 @@ pub(crate) struct Troubles<'a> {
     pub pods: &'a [Explanation],
     pub names: Names,
     pub is_of_selection: bool,
-}
-
-/// All pods that wait or are down. Pods with the same cause or fix share a card.
-pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Screen) -> String {
-    Troubles { pods, ..Troubles::default() }.text(false, invocation, screen)
 }
 
 impl Troubles<'_> {

@@ -24,7 +24,7 @@ const DOMAINS_SHOWN_MAX: usize = 8;
 
 /// One pod in detail.
 #[derive(Clone, Copy)]
-pub struct Detail<'a> {
+pub(crate) struct Detail<'a> {
     pub report: &'a Explanation,
     /// Has the databases of the pod.
     pub map: &'a Map,
@@ -128,12 +128,8 @@ fn help(mut card: Card, mut label: Label, change: &SuggestedChange, call: &Invoc
 }
 
 impl Detail<'_> {
-    pub fn text(&self, screen: &Screen) -> String {
-        self.text_for(&MapHealth::default(), &Invocation::plain(), screen)
-    }
-
     /// The text, with commands for the cluster that the user has selected.
-    pub(crate) fn text_for(
+    pub(crate) fn text(
         &self,
         health: &MapHealth,
         invocation: &Invocation,

@@ -10,7 +10,7 @@ use crate::snapshot::{PodInfo, View};
 
 /// Why a move is left to a person. It is displayed as a clause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
-pub(crate) enum Restriction {
+pub enum Restriction {
     #[error("repair is a dry run")]
     DryRun,
     #[error("repair pauses, because the last move of this database has failed or was undone")]

@@ -1,14 +1,12 @@
 //! Compares an object that the API server has listed with its copy in the cache, for each kind.
 
-use super::event::{Change, Kind, ObjectChange};
-use crate::api::{self, Object};
+use crate::api::{self, Change, Kind, Object, ObjectChange};
 use crate::cache::Cache;
 use crate::model::{PodKey, Str, is_older};
-use crate::snapshot::groups;
 use crate::snapshot::volumes::{
     AttachmentInfo, CapacityInfo, ClaimInfo, ClassInfo, DriverInfo, NodeDrivers, VolumeInfo,
 };
-use crate::snapshot::{Budget, NodeInfo, PodInfo};
+use crate::snapshot::{Budget, NodeInfo, PodInfo, groups};
 
 /// Reported in place of a field if the object is missing from the list or from the cache.
 pub(super) const PRESENCE: &str = "presence";

@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 
 use super::Scheduler;
 use super::audited::{PRESENCE, differs, known};
-use super::event::{Audit, Event, Kind, ObjectChange};
+use super::event::Event;
+use crate::api::{Kind, ObjectChange};
 use crate::metrics;
 use crate::model::{Instant, PodKey, Str};
-use crate::watch::{CacheComparison, CacheDifference};
+use crate::watch::{Audit, CacheComparison, CacheDifference};
 
 /// The audits in progress, and the results of earlier ones.
 #[derive(Debug, Default)]
@@ -20,7 +21,7 @@ pub(super) struct Audits {
 
 /// What all audits so far have found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct AuditResults {
+pub(crate) struct AuditResults {
     /// The number of finished audits. Each kind of object is audited separately.
     pub completed: u64,
     pub differences: u64,
@@ -49,7 +50,7 @@ impl Audits {
 
 impl Scheduler {
     /// The number of finished cache audits, and the differences that they found.
-    pub fn audits(&self) -> &AuditResults {
+    pub(crate) fn audits(&self) -> &AuditResults {
         &self.audits.results
     }
 

@@ -8,7 +8,7 @@
 //! pod has failed, as long as another one fits.
 
 use super::reasons::{Reasoning, Reasons, Scored};
-pub use crate::framework::choice::{best, highest};
+use crate::framework::choice::best;
 use crate::framework::{CycleError, Diagnosis, Framework, Keep};
 use crate::metrics;
 use crate::model::Str;
@@ -17,7 +17,7 @@ use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, PodInfo, View};
 
 /// What a cycle decides.
 #[derive(Debug)]
-pub enum Verdict {
+pub(crate) enum Verdict {
     Node(Decision),
     /// No node passes the filters.
     Unschedulable(Diagnosis),
@@ -27,7 +27,7 @@ pub enum Verdict {
 
 /// The node that a cycle has chosen for a pod.
 #[derive(Debug)]
-pub struct Decision {
+pub(crate) struct Decision {
     pub node: Str,
     /// How the pod's unbound claims get their volumes on this node.
     pub claims: Vec<ClaimDecision>,
@@ -36,7 +36,7 @@ pub struct Decision {
 }
 
 /// Decides where a pod goes: filter, score, take the best.
-pub fn schedule(
+pub(crate) fn schedule(
     framework: &Framework,
     queued: &QueuedPod,
     view: &View<'_>,

@@ -7,12 +7,12 @@ use serde::{Deserialize, Serialize};
 use super::reasons::Reasons;
 use crate::api::{Move, MoveStatus};
 use crate::framework::Write;
-pub use crate::lease::LeaseEpoch;
+use crate::lease::LeaseEpoch;
 use crate::model::{Instant, PodKey, Str};
 use crate::moves::Call;
 
 /// The default time within which a call must be sent, and the default timeout for its answer.
-pub const CALL_DEADLINE: Duration = Duration::from_secs(4);
+pub(crate) const CALL_DEADLINE: Duration = Duration::from_secs(4);
 
 /// Identifies an effect, so that its reply can be matched to it. No id is used twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use super::effect::{EffectId, Outcome};
 use crate::api;
-pub use crate::api::{Change, Kind, ObjectChange, Watched};
+use crate::api::{Change, Kind, ObjectChange, Watched};
 use crate::lease::Term;
 use crate::model::Str;
 use crate::snapshot::ExtenderAnswer;
-pub use crate::watch::Audit;
+use crate::watch::Audit;
 
 /// An input to the scheduler's state machine.
 ///

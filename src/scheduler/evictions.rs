@@ -23,7 +23,7 @@ use crate::planted::{Bug, planted};
 use crate::snapshot::PodInfo;
 
 /// How long a pod is not chosen as a victim after the API server has refused its eviction.
-pub const REFUSED_FOR: Duration = Duration::from_secs(5 * 60);
+pub(crate) const REFUSED_FOR: Duration = Duration::from_secs(5 * 60);
 /// Text in an API error that distinguishes a missing permission from a webhook's refusal.
 const NO_PERMISSION: &str = "cannot delete resource";
 /// Replaces the API server's message, which would name a pod of another tenant.

@@ -13,10 +13,9 @@ use std::sync::Arc;
 
 use super::Scheduler;
 use super::binder::Requeue;
-use super::event::{Change, Kind, ObjectChange};
 use super::pending::Phase;
 use crate::api::own_pod::OwnPodKind;
-use crate::api::{self, Object};
+use crate::api::{self, Change, Kind, Object, ObjectChange};
 use crate::cache::PodChange;
 use crate::framework::{ChangedObject, ClusterEvent, Framework, Hint, Status, StorageEvent};
 use crate::metrics;

@@ -16,10 +16,10 @@
 mod audited;
 mod auditing;
 mod binder;
-pub mod cycle;
+pub(crate) mod cycle;
 mod delays;
-pub mod effect;
-pub mod event;
+pub(crate) mod effect;
+pub(crate) mod event;
 mod evictions;
 mod extenders;
 mod gangs;
@@ -33,7 +33,7 @@ mod placeholders;
 mod preemption;
 mod provisioning;
 mod reasons;
-pub mod recording;
+pub(crate) mod recording;
 mod rejections;
 mod repair;
 mod report;
@@ -52,15 +52,14 @@ use std::sync::Arc;
 
 use xxhash_rust::xxh3::Xxh3;
 
-pub use self::auditing::AuditResults;
+pub(crate) use self::auditing::AuditResults;
 use self::auditing::Audits;
 use self::binder::{Binder, Load, OpenBinding};
 use self::cycle::{Decision, Verdict};
-pub(crate) use self::effect::EVICTION_FENCE;
-pub use self::effect::{
-    CALL_DEADLINE, Condition, Credit, Effect, EffectId, LeaseEpoch, Note, Op, Outcome, RepairOp,
-};
-pub use self::event::{Audit, Change, Event, Kind, ObjectChange, Reply, Watched};
+pub(crate) use self::effect::{CALL_DEADLINE, EVICTION_FENCE, EffectId, Note};
+pub use self::effect::{Condition, Credit, Effect, Op, Outcome, RepairOp};
+pub use self::event::{Event, Reply};
+
 use self::evictions::Evictions;
 use self::extenders::Lines;
 use self::gangs::Gangs;
@@ -70,16 +69,15 @@ use self::nominations::Nominations;
 use self::own_pods::Keeper;
 pub(crate) use self::own_pods::{OwnPodTemplate, PAUSE_IMAGE};
 use self::pending::{Pending, Phase};
-pub use self::placeholders::PlaceholderSettings;
+pub(crate) use self::placeholders::PlaceholderSettings;
 use self::placeholders::Placeholders;
 use self::reasons::Reasoning;
-pub use self::reasons::{
-    ANNOTATION, ANNOTATION_BYTES_MAX, GroupReasons, LevelReasons, Reasons, RunnerUp, topology,
-};
+pub(crate) use self::reasons::topology;
+pub use self::reasons::{ANNOTATION, Reasons};
 use self::rejections::Rejections;
 use self::repair::Repair;
 pub use self::repair::RepairSettings;
-pub use self::report::{Refusal, SCHEDULED};
+pub(crate) use self::report::{Refusal, SCHEDULED};
 use self::rivals::Rivals;
 pub(crate) use self::setup::Setup;
 use self::specs::Specs;
@@ -98,7 +96,7 @@ use crate::snapshot::{Extenders, PodInfo, View};
 /// After this many decisions, `advance` takes no more pods from the queue. The number is a
 /// compromise: events wait while `advance` runs, but each call has a fixed cost for checking the
 /// holds and bindings.
-pub const DECISIONS_MAX: u32 = 64;
+pub(crate) const DECISIONS_MAX: u32 = 64;
 
 /// Chooses nodes for pending pods, and binds the pods to them.
 pub struct Scheduler {
@@ -266,7 +264,7 @@ impl Scheduler {
     }
 
     /// A hash of all decisions so far, in order.
-    pub fn decisions_hash(&self) -> String {
+    pub(crate) fn decisions_hash(&self) -> String {
         format!("{:016x}", self.decisions.digest())
     }
 
@@ -278,17 +276,17 @@ impl Scheduler {
         self.pending.records.get(uid).map_or(&[], |record| &record.refusals)
     }
 
-    pub fn cache(&self) -> &Cache {
+    pub(crate) fn cache(&self) -> &Cache {
         &self.cache
     }
 
-    pub fn queue_lengths(&self) -> Lengths {
+    pub(crate) fn queue_lengths(&self) -> Lengths {
         let lengths = self.queue.lengths();
-        Lengths { held: lengths.held + self.extender_lines.len(), ..lengths }
+        Lengths { deferred: lengths.deferred + self.extender_lines.len(), ..lengths }
     }
 
     /// Whether any queued pod is waiting, with a deadline, for a better node.
-    pub fn is_patient(&self) -> bool {
+    pub(crate) fn is_patient(&self) -> bool {
         self.queue.is_patient()
     }
 
@@ -298,13 +296,13 @@ impl Scheduler {
     }
 
     /// How many pods have a chosen node, but are not bound yet according to the watch.
-    pub fn in_flight(&self) -> usize {
+    pub(crate) fn in_flight(&self) -> usize {
         self.binder.len()
     }
 
     /// How many bindings, evictions and writes to claims or volumes have an unknown outcome and may
     /// still take effect. A replica that became leader now would not know of them.
-    pub fn in_doubt(&self) -> usize {
+    pub(crate) fn in_doubt(&self) -> usize {
         self.binder.in_doubt(&self.cache.snapshot.volumes) + self.evictions.in_doubt()
     }
 
@@ -322,7 +320,7 @@ impl Scheduler {
     /// Schedules pods from the queue, but only once every kind has been listed (`synced`): a node
     /// whose pods are not listed yet would look empty.
     fn schedule_queued(&mut self, load: &mut Load, now: Instant) {
-        self.queue.release(|origin| load.room_of(origin));
+        self.queue.resume(|origin| load.room_of(origin));
         let mut decisions = 0;
         while decisions < DECISIONS_MAX && self.synced && self.binder.has_room(load, now) {
             let Some(mut queued) = self.queue.pop(now) else { break };

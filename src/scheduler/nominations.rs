@@ -18,7 +18,7 @@ use crate::snapshot::{PodInfo, Snapshot};
 
 /// How long a nomination reserves room while no pod is leaving its node. It covers the gaps between
 /// nominating and deleting the victims, and between the last victim's end and the binding.
-pub const COUNTS_FOR: Duration = Duration::from_millis(500);
+pub(crate) const COUNTS_FOR: Duration = Duration::from_millis(500);
 
 /// The nominations that can expire, by uid: those of other schedulers' pods, and of gated pods.
 #[derive(Debug, Default)]

@@ -20,11 +20,11 @@ pub const ANNOTATION: &str = "quorate.dev/reasons";
 
 /// The size limit of the explanation, because the pod carries it for life and every watcher of pods
 /// reads it. A typical explanation has 500 bytes.
-pub const ANNOTATION_BYTES_MAX: usize = 2 << 10;
+pub(crate) const ANNOTATION_BYTES_MAX: usize = 2 << 10;
 
 /// A pod with more bytes of annotations than this limit gets no explanation. The API server allows
 /// 256 KiB per pod, and network plugins and kubelets must still add their annotations.
-pub const OTHER_ANNOTATIONS_MAX: u32 = 128 << 10;
+pub(crate) const OTHER_ANNOTATIONS_MAX: u32 = 128 << 10;
 
 /// Why a node was chosen for a pod.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,7 +81,7 @@ pub struct LevelReasons {
 
 /// The feasible nodes and their scores.
 #[derive(Clone, Copy, Debug)]
-pub struct Scored<'a> {
+pub(crate) struct Scored<'a> {
     pub nodes: &'a [NodeIndex],
     /// The total score of each of `nodes`. Empty if only one node was feasible.
     pub totals: &'a [i64],
@@ -90,21 +90,21 @@ pub struct Scored<'a> {
 
 /// Builds the [`Reasons`] for each decision.
 #[derive(Debug, Default)]
-pub struct Reasoning {
+pub(crate) struct Reasoning {
     domains: TopologyMemo,
 }
 
 impl Scheduler {
     /// Makes each binding explain its node. This is off by default, because it slows decisions.
     #[must_use]
-    pub fn with_reasons(mut self, topology: Topology) -> Self {
+    pub(crate) fn with_reasons(mut self, topology: Topology) -> Self {
         self.reasoning = Some(Reasoning { domains: TopologyMemo::new(topology) });
         self
     }
 }
 
 /// The failure domains that a configuration declares in the arguments of its plugins.
-pub fn topology(configuration: &EffectiveConfiguration) -> Result<Topology, ProfileError> {
+pub(crate) fn topology(configuration: &EffectiveConfiguration) -> Result<Topology, ProfileError> {
     for profile in &configuration.profiles {
         for (plugin, args) in &profile.args {
             let Some(declared) = args.get("infrastructure") else { continue };

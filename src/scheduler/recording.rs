@@ -27,7 +27,7 @@ use crate::groups::{Preset, PresetError, Presets};
 use crate::model::Instant;
 
 /// The name and version of the format.
-pub const SCHEMA: &str = "quorate.dev/recording/v2";
+pub(crate) const SCHEMA: &str = "quorate.dev/recording/v2";
 
 /// The first line: how to build the scheduler.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,7 +65,7 @@ pub(crate) struct FirstLine {
 /// One call of `observe` or `advance`. Each line after the header has one call.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub enum RecordedCall<E = Event> {
+pub(crate) enum RecordedCall<E = Event> {
     Observe {
         at: Instant,
         event: E,
@@ -130,7 +130,7 @@ pub enum RecordingError {
 }
 
 impl RecordingHeader {
-    pub fn new(version: &str, seed: u64, config: Option<String>) -> Self {
+    pub(crate) fn new(version: &str, seed: u64, config: Option<String>) -> Self {
         Self { schema: SCHEMA.to_owned(), version: version.to_owned(), seed, config, reasons: true }
     }
 
@@ -171,7 +171,7 @@ impl<R: BufRead> Reader<R> {
     }
 
     /// The settings for `Scheduler::with_repair`; none if repair was off.
-    pub fn repair(&self) -> Option<&RepairSettings> {
+    pub(crate) fn repair(&self) -> Option<&RepairSettings> {
         self.first.repair.as_ref()
     }
 
@@ -185,7 +185,7 @@ impl<R: BufRead> Reader<R> {
 
     /// The next call, or None at the end. A last line without a newline is skipped: the recorder
     /// was killed before that call took effect.
-    pub fn next_call(&mut self) -> Result<Option<RecordedCall>, RecordingError> {
+    pub(crate) fn next_call(&mut self) -> Result<Option<RecordedCall>, RecordingError> {
         if self.first.header.schema == SCHEMA {
             return self.lines.next_line();
         }
@@ -250,7 +250,7 @@ pub fn replay<R: BufRead>(
 }
 
 /// A hash of effects in their order, with ids and deadlines. Skips events about delayed pods.
-pub fn effects_hash(effects: &[Effect]) -> Result<String, serde_json::Error> {
+pub(crate) fn effects_hash(effects: &[Effect]) -> Result<String, serde_json::Error> {
     hash_lines(effects.iter().filter(is_hashed))
 }
 

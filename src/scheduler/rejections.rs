@@ -19,7 +19,7 @@ use crate::queue::Origin;
 use crate::snapshot::PodInfo;
 
 /// How long a node is avoided after a rejection. By then, the watch shows the node as full.
-pub const COUNTS_FOR: Duration = Duration::from_secs(10);
+pub(crate) const COUNTS_FOR: Duration = Duration::from_secs(10);
 /// A kubelet's rejection is blamed on a race only if both pods were bound to the node within this
 /// time before the rejection. A kubelet reports within seconds, unless it is overloaded.
 const RACED_WITHIN: Duration = Duration::from_secs(60);

@@ -21,7 +21,7 @@ const MESSAGE_BYTES_MAX: usize = 32 << 10;
 /// Members that have waited this long for a safer node count for the alert QuorateMembersWaiting.
 const LONG_FROM: Duration = Duration::from_secs(5 * 60);
 /// The reason of the event that reports that a pod is bound.
-pub const SCHEDULED: &str = "Scheduled";
+pub(crate) const SCHEDULED: &str = "Scheduled";
 
 /// A plugin's reason for rejecting a pod, and the number of nodes to which it applies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -32,7 +32,7 @@ pub struct Refusal {
 }
 
 impl Refusal {
-    pub fn rows(diagnosis: &Diagnosis) -> Vec<Self> {
+    pub(crate) fn rows(diagnosis: &Diagnosis) -> Vec<Self> {
         let rows = diagnosis.by_plugin().into_iter();
         rows.map(|(plugin, reason, nodes)| Self { plugin, nodes, reason: cut(&reason).into() })
             .collect()
@@ -75,12 +75,12 @@ impl Scheduler {
     /// Defers a pod because its namespace or controller has reached its limit on open calls.
     pub(super) fn defer(&mut self, queued: &QueuedPod, full: Origin, load: &Load, now: Instant) {
         let pod = &queued.pod;
-        if load.is_stuck(&full) && !queued.is_held_reported {
+        if load.is_stuck(&full) && !queued.is_deferral_reported {
             let text = format!("waiting until the API server answers earlier bindings of {full}");
             self.binder.calls.warn(pod, "FailedScheduling", &text, now);
-            self.queue.note_held_reported(&pod.uid);
+            self.queue.note_deferral_reported(&pod.uid);
         }
-        self.queue.hold(&pod.uid, full);
+        self.queue.defer(&pod.uid, full);
     }
 
     pub(super) fn update_gauges(&mut self, load: &Load, now: Instant) {
@@ -89,7 +89,7 @@ impl Scheduler {
         metrics::pending_pods("backoff", lengths.backoff);
         metrics::pending_pods("unschedulable", lengths.unschedulable);
         metrics::pending_pods("gated", lengths.gated);
-        metrics::pending_pods("held", lengths.held);
+        metrics::pending_pods("held", lengths.deferred);
         metrics::bindings_in_doubt(load.in_doubt);
         if now < self.pending.next_count {
             return;

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::Scheduler;
 use super::binder::OpenBinding;
-use super::event::{Kind, ObjectChange};
 use crate::api::storage::ClaimRef;
+use crate::api::{Kind, ObjectChange};
 use crate::framework::{ClusterEvent, StorageEvent, Write};
 use crate::model::{Instant, PodKey, Str};
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};

@@ -15,11 +15,9 @@ mod waking;
 use std::time::Duration;
 
 use super::binder::binding::CONFIRM_DEADLINE;
-use super::{
-    CALL_DEADLINE, Change, Credit, Effect, EffectId, Event, Kind, ObjectChange, Op, Outcome, Reply,
-    Scheduler, Watched,
-};
+use super::{CALL_DEADLINE, Credit, Effect, EffectId, Event, Op, Outcome, Reply, Scheduler};
 use crate::api;
+use crate::api::{Change, Kind, ObjectChange, Watched};
 use crate::cache::PodState;
 use crate::config::resolve;
 use crate::model::{Instant, PodKey};

@@ -3,9 +3,10 @@
 use super::Scheduler;
 use super::binder::{Load, OpenBinding, Requeue, Update};
 use super::effect::Outcome;
-use super::event::{Change, Reply};
+use super::event::Reply;
 use super::pending::Phase;
 use crate::api;
+use crate::api::Change;
 use crate::framework::UNSUPPORTED_FIELDS;
 use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};

@@ -6,7 +6,7 @@ use std::collections::BinaryHeap;
 use crate::model::Instant;
 
 /// Entries sorted by time. Entries with the same time keep the order in which they were added.
-pub struct Agenda<T> {
+pub(crate) struct Agenda<T> {
     entries: BinaryHeap<Reverse<AgendaEntry<T>>>,
     sequence: u64,
 }
@@ -18,25 +18,25 @@ struct AgendaEntry<T> {
 }
 
 impl<T> Agenda<T> {
-    pub fn push(&mut self, at: Instant, what: T) {
+    pub(crate) fn push(&mut self, at: Instant, what: T) {
         self.sequence += 1;
         self.entries.push(Reverse(AgendaEntry { at, sequence: self.sequence, what }));
     }
 
     /// When the next entry is due.
-    pub fn next_at(&self) -> Option<Instant> {
+    pub(crate) fn next_at(&self) -> Option<Instant> {
         self.entries.peek().map(|Reverse(next)| next.at)
     }
 
     /// Removes and returns the next entry, if it is due.
-    pub fn pop_due(&mut self, by: Instant) -> Option<(Instant, T)> {
+    pub(crate) fn pop_due(&mut self, by: Instant) -> Option<(Instant, T)> {
         if self.next_at()? > by {
             return None;
         }
         self.entries.pop().map(|Reverse(next)| (next.at, next.what))
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 }

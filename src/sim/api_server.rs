@@ -7,8 +7,9 @@ use super::moves::MoveStore;
 use super::rules::{Ruling, key_of, new_pod, rule};
 use super::volumes::Storage;
 use crate::api;
+use crate::api::{Change, ObjectChange};
 use crate::model::PodKey;
-use crate::scheduler::{Change, Event, ObjectChange, Op, Outcome, RepairOp};
+use crate::scheduler::{Event, Op, Outcome, RepairOp};
 
 /// All pods with the version of the last write. Storage has its own versions.
 #[derive(Debug, Default)]
@@ -23,7 +24,7 @@ pub struct ApiServer {
 
 /// The result of a call.
 #[derive(Debug)]
-pub struct CallResult {
+pub(crate) struct CallResult {
     pub outcome: Outcome,
     /// The pod in the answer.
     pub pod: Option<Box<api::Pod>>,
@@ -33,7 +34,7 @@ pub struct CallResult {
 
 impl ApiServer {
     /// Creates a pod, with a new uid if it has none. Fails if the name is in use.
-    pub fn create(&mut self, mut pod: api::Pod) -> Option<Event> {
+    pub(crate) fn create(&mut self, mut pod: api::Pod) -> Option<Event> {
         let key = api::Object::key(&pod);
         if self.pods.contains_key(&key) {
             return None;
@@ -53,7 +54,7 @@ impl ApiServer {
         self.write(api::Object::key(&pod), pod)
     }
 
-    pub fn delete(&mut self, key: &PodKey) -> Option<Event> {
+    pub(crate) fn delete(&mut self, key: &PodKey) -> Option<Event> {
         let pod = self.pods.remove(key)?;
         self.revision += 1;
         Some(Event::Object(ObjectChange::Pod(Change::Delete {
@@ -87,12 +88,12 @@ impl ApiServer {
     }
 
     /// The number of successful bindings.
-    pub fn bound(&self) -> usize {
+    pub(crate) fn bound(&self) -> usize {
         self.bound
     }
 
     /// Carries out a call of the scheduler.
-    pub fn call(&mut self, op: &Op) -> CallResult {
+    pub(crate) fn call(&mut self, op: &Op) -> CallResult {
         if let Op::Write { write } = op {
             return match self.storage.apply(write) {
                 Ok((version, event)) => {

@@ -53,7 +53,7 @@ pub struct DegradedGroup {
 
 impl Databases {
     /// Computes the results for a snapshot.
-    pub fn of(picture: &Snapshot, topology: &Topology, seed: u64) -> Self {
+    pub(crate) fn of(picture: &Snapshot, topology: &Topology, seed: u64) -> Self {
         let view = picture.view();
         let domains = FailureDomains::of(&view, topology);
         let standing =
@@ -70,7 +70,7 @@ impl Databases {
     }
 
     /// Combines several runs: all groups that one domain would stop, and the worst numbers.
-    pub fn worst_of<'a>(runs: impl IntoIterator<Item = &'a Self>) -> Self {
+    pub(crate) fn worst_of<'a>(runs: impl IntoIterator<Item = &'a Self>) -> Self {
         runs.into_iter().fold(Self::default(), |mut worst, run| {
             worst.quorums_lost_by_one_domain += run.quorums_lost_by_one_domain;
             worst.lost = union(&worst.lost, &run.lost);
@@ -110,11 +110,7 @@ impl DegradedGroup {
 }
 
 /// A snapshot of the cluster with its groups and with these pods on their nodes.
-pub fn picture<'a>(objects: &Objects, pods: impl Iterator<Item = &'a api::Pod>) -> Snapshot {
-    picture_with(objects, pods, &groups::Presets::default())
-}
-
-pub(super) fn picture_with<'a>(
+pub(crate) fn picture<'a>(
     objects: &Objects,
     pods: impl Iterator<Item = &'a api::Pod>,
     presets: &groups::Presets,

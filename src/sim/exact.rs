@@ -22,8 +22,8 @@ use crate::plugins::{has_volume, refused_by_required_levels};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, Snapshot};
 
 /// Larger problems would take too long.
-pub const NODES_MAX: usize = 32;
-pub const PODS_MAX: usize = 160;
+pub(crate) const NODES_MAX: usize = 32;
+pub(crate) const PODS_MAX: usize = 160;
 /// The search gives up after this many steps, which take some seconds.
 const STEPS_MAX: u32 = 100_000;
 
@@ -52,18 +52,8 @@ pub enum ExactError {
 }
 
 /// Places as many pods as possible, and then so that as few groups as possible would stop if one
-/// domain failed. Returns the number of pods that do not fit.
-pub fn place(
-    framework: &Framework,
-    picture: &mut Snapshot,
-    pods: &[Arc<PodInfo>],
-) -> Result<usize, ExactError> {
-    let (left_out, is_proven) = search(framework, &Topology::default(), picture, pods)?;
-    is_proven.then_some(left_out).ok_or(ExactError::TooHard)
-}
-
-/// The same, but after the last step it takes the best placement so far. Also returns whether no
-/// better one exists.
+/// domain failed. After the last step, it takes the best placement so far. Returns the number of
+/// pods that do not fit, and whether no better placement exists.
 pub(super) fn search(
     framework: &Framework,
     topology: &Topology,

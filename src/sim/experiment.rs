@@ -25,8 +25,8 @@ use crate::api::{self, NodeSpec, NodeStatus, ObjectMeta, ResourceList};
 use crate::config::{self, FieldPath};
 use crate::model::{Str, Taint, quoted, yaml_problem_in};
 
-pub const API_VERSION: &str = "quorate.dev/v1alpha1";
-pub const KIND: &str = "Experiment";
+pub(crate) const API_VERSION: &str = "quorate.dev/v1alpha1";
+pub(crate) const KIND: &str = "Experiment";
 pub(super) const FILE_NAME: &str = "experiment.yaml";
 
 /// The maximum number of nodes in a group: several times the largest clusters that Kubernetes
@@ -145,7 +145,7 @@ pub struct Run {
 
 impl Experiment {
     /// Reads an experiment from a folder or a file.
-    pub fn read(path: &Path) -> Result<(Self, PathBuf), ExperimentError> {
+    pub(crate) fn read(path: &Path) -> Result<(Self, PathBuf), ExperimentError> {
         let file = if path.is_dir() { path.join(FILE_NAME) } else { path.to_owned() };
         if path.is_dir() && !file.exists() {
             return Err(ExperimentError::NoExperiment { path: path.to_owned() });
@@ -177,7 +177,7 @@ impl Experiment {
     }
 
     /// The CSINodes of the nodes that have drivers.
-    pub fn csi_nodes(&self) -> Vec<api::CsiNode> {
+    pub(crate) fn csi_nodes(&self) -> Vec<api::CsiNode> {
         self.nodes.iter().flat_map(NodeGroup::csi_nodes).collect()
     }
 
@@ -338,7 +338,7 @@ impl NodeGroup {
 }
 
 impl Arrivals {
-    pub fn interval(&self) -> Duration {
+    pub(crate) fn interval(&self) -> Duration {
         Duration::from_millis(self.interval_milliseconds)
     }
 }

@@ -25,7 +25,7 @@ use crate::offline::input::{
 use crate::offline::openb;
 
 /// What was read from files.
-pub(crate) struct Input {
+pub struct Input {
     /// The experiment, or else the first file.
     pub path: PathBuf,
     pub objects: Objects,
@@ -39,7 +39,7 @@ pub(crate) struct Input {
 /// How the simulated cluster differs from what the user has written.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Notes {
+pub struct Notes {
     /// What was filled in, a phrase each.
     pub defaults: Vec<String>,
     /// The custom resources that may be databases, and whose pods are not known.
@@ -50,7 +50,7 @@ pub(crate) struct Notes {
 
 impl Notes {
     /// Adds the warnings that it does not have yet.
-    pub fn warn(&mut self, warnings: impl IntoIterator<Item = String>) {
+    pub(crate) fn warn(&mut self, warnings: impl IntoIterator<Item = String>) {
         for warning in warnings {
             if !self.warnings.contains(&warning) {
                 self.warnings.push(warning);
@@ -73,12 +73,12 @@ impl Input {
     }
 
     /// What has been read from these paths.
-    pub fn of_files(paths: &[PathBuf], Dump { objects, warnings }: Dump) -> Self {
+    pub(crate) fn of_files(paths: &[PathBuf], Dump { objects, warnings }: Dump) -> Self {
         Self { warnings, ..Self::of_objects(paths.first().cloned().unwrap_or_default(), objects) }
     }
 
     /// Reads the path after `--manifests`.
-    pub fn of_manifests(
+    pub(crate) fn of_manifests(
         path: &Path,
         options: ManifestOptions<'_>,
     ) -> Result<Self, SimulationError> {
@@ -91,7 +91,7 @@ impl Input {
 
     /// Reads the only path after `simulate`. It is an experiment, unless it has objects that
     /// Quorate reads. So a mistake in an experiment gets the error of an experiment.
-    pub fn of_argument(path: &Path) -> Result<Self, SimulationError> {
+    pub(crate) fn of_argument(path: &Path) -> Result<Self, SimulationError> {
         let is_pipe = path.exists() && !path.is_file() && !path.is_dir();
         if is_pipe || path.join(experiment::FILE_NAME).exists() {
             return Self::of_experiment(path, &[]);
@@ -104,7 +104,7 @@ impl Input {
         }
     }
 
-    pub fn of_objects(path: PathBuf, objects: Objects) -> Self {
+    pub(crate) fn of_objects(path: PathBuf, objects: Objects) -> Self {
         Self { path, objects, experiment: None, notes: Notes::default(), warnings: Vec::new() }
     }
 
@@ -147,7 +147,7 @@ impl Input {
     }
 
     /// Whether the objects show a cluster as it is, and not what a user wants to create.
-    pub fn is_dump(&self) -> bool {
+    pub(crate) fn is_dump(&self) -> bool {
         self.experiment.is_none() && !self.has_only_manifests()
     }
 
@@ -164,7 +164,7 @@ impl Input {
 
     /// Adds the workloads that operators would create, and names those that are not known. With
     /// `skips_broken`, it also names those that can have no pods, instead of failing.
-    pub fn derive(
+    pub(crate) fn derive(
         &mut self,
         presets: &[Preset],
         skips_broken: bool,
@@ -181,7 +181,7 @@ impl Input {
     }
 
     /// The configuration that the experiment names.
-    pub fn configuration(&self) -> Option<PathBuf> {
+    pub(crate) fn configuration(&self) -> Option<PathBuf> {
         let (experiment, folder) = self.experiment.as_ref()?;
         Some(folder.join(experiment.configuration.as_ref()?))
     }

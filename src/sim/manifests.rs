@@ -7,11 +7,11 @@ use super::error::SimulationError;
 use super::input::immediate_claims;
 use super::placer::{Placer, PlacerSettings};
 use crate::analysis::worst_case::place_worst_case;
+use crate::api::creation::admit;
 use crate::api::{self, Object, Objects};
 use crate::framework::{Framework, ProfileError, Registry};
 use crate::model::{Labels, PodKey, Selector, Str};
 use crate::moves::Schedulers;
-use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::snapshot::{PodInfo, Snapshot};
 

@@ -42,15 +42,15 @@ pub struct PlacerSettings {
 }
 
 impl Placer {
-    pub const ALL: [Self; 4] = [Self::Database, Self::Parity, Self::Random, Self::Exact];
+    pub(crate) const ALL: [Self; 4] = [Self::Database, Self::Parity, Self::Random, Self::Exact];
 
     /// The name of the strategy.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         Strategy::from(self).name()
     }
 
     /// The name of the strategy in texts for users.
-    pub fn title(self) -> &'static str {
+    pub(crate) fn title(self) -> &'static str {
         Strategy::from(self).title()
     }
 
@@ -161,7 +161,7 @@ impl PlacerSettings {
 
     /// Reads failure domains from a file of kind Infrastructure, which must match the nodes of the
     /// view.
-    pub fn declare(&mut self, file: &Path, view: &View<'_>) -> Result<(), SimulationError> {
+    pub(crate) fn declare(&mut self, file: &Path, view: &View<'_>) -> Result<(), SimulationError> {
         if self.declares_infrastructure() {
             return Err(SimulationError::DeclaredTwice(file.to_owned()));
         }
@@ -170,7 +170,7 @@ impl PlacerSettings {
     }
 
     /// Whether failure domains are declared, in addition to node labels.
-    pub fn declares_infrastructure(&self) -> bool {
+    pub(crate) fn declares_infrastructure(&self) -> bool {
         self.written.infrastructure.is_some()
     }
 

@@ -19,7 +19,7 @@ pub(crate) struct Probe {
 }
 
 impl Probe {
-    pub fn new(pod: &str) -> Self {
+    pub(crate) fn new(pod: &str) -> Self {
         let (sender, receiver) = channel();
         Self { pod: pod.strip_prefix("pod/").unwrap_or(pod).to_owned(), sender, receiver }
     }
@@ -40,7 +40,7 @@ impl Probe {
     }
 
     /// The last decision for each pod of that name.
-    pub fn decisions(self) -> BTreeMap<PodKey, Result<Explanation, CycleError>> {
+    pub(crate) fn decisions(self) -> BTreeMap<PodKey, Result<Explanation, CycleError>> {
         self.receiver.try_iter().collect()
     }
 }

@@ -8,15 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 use xxhash_rust::xxh3::Xxh3;
 
-pub use self::claims::{ClaimReport, ClaimsReport};
+pub(crate) use self::claims::{ClaimReport, ClaimsReport};
 use super::compare::StrategyResult;
 use super::databases::Databases;
 use super::experiment::Run;
 use super::input::Notes;
 use super::placer::Placer;
 use super::scaling::ScalingStep;
-pub use super::summary::Utilisation;
-use super::summary::{Summary, utilisation};
+use super::summary::{Summary, Utilisation, utilisation};
 use super::world::SimulatedCluster;
 use crate::api;
 use crate::api::wait::WaitRecord;
@@ -27,13 +26,13 @@ use crate::scheduler::Refusal;
 use crate::snapshot::Snapshot;
 
 /// The schema of the report.
-pub const SCHEMA: &str = "quorate.dev/simulate/v1";
+pub(crate) const SCHEMA: &str = "quorate.dev/simulate/v1";
 
 /// The topology keys for which replicas are counted, with their names in the report.
 const LEVELS: [(&str, &str); 3] = [("host", HOST), ("rack", RACK), ("zone", ZONE)];
 
 /// What was simulated.
-pub struct Simulated {
+pub(crate) struct Simulated {
     pub name: String,
     pub seed: u64,
     /// The profile that made the decisions.
@@ -160,7 +159,7 @@ pub struct LevelSpread {
 
 impl StrategyResult {
     /// Combines all runs.
-    pub fn of_runs(profile: Placer, runs: &[RunReport]) -> Self {
+    pub(crate) fn of_runs(profile: Placer, runs: &[RunReport]) -> Self {
         let results = runs.iter().map(|run| Self {
             profile,
             name: String::new(),
@@ -204,7 +203,11 @@ impl SimulationReport {
         counts
     }
 
-    pub fn new(simulated: Simulated, runs: Vec<RunReport>, compare: Vec<StrategyResult>) -> Self {
+    pub(crate) fn new(
+        simulated: Simulated,
+        runs: Vec<RunReport>,
+        compare: Vec<StrategyResult>,
+    ) -> Self {
         let mut hash = Xxh3::new();
         runs.iter().for_each(|run| hash.update(run.decisions_hash.as_bytes()));
         let decisions_hash = match runs.as_slice() {
@@ -238,7 +241,7 @@ impl SimulationReport {
 
 impl RunReport {
     /// Creates the report of a run. `waiting` has the pods that were pending at the start.
-    pub fn new(
+    pub(crate) fn new(
         run: &Run,
         world: &SimulatedCluster,
         waiting: &[PodKey],

@@ -12,7 +12,7 @@ use crate::snapshot::{DISRUPTION_TARGET, PREEMPTION_BY_SCHEDULER};
 
 /// What happens to the pod.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Ruling {
+pub(crate) enum Ruling {
     /// The call succeeds and changes nothing.
     Unchanged,
     /// The changed pod, without its new version.
@@ -24,7 +24,7 @@ pub enum Ruling {
 }
 
 /// The pod of a call; none if the call is about something else.
-pub fn key_of(op: &Op) -> Option<&PodKey> {
+pub(crate) fn key_of(op: &Op) -> Option<&PodKey> {
     match op {
         Op::Bind { pod, .. }
         | Op::Fence { pod, .. }
@@ -66,7 +66,7 @@ pub(crate) fn new_pod(op: &RepairOp) -> Option<Result<api::Pod, u16>> {
 }
 
 /// Decides the result of a call for the current state of the pod; none if there is no such pod.
-pub fn rule(op: &Op, pod: Option<&api::Pod>) -> Ruling {
+pub(crate) fn rule(op: &Op, pod: Option<&api::Pod>) -> Ruling {
     if matches!(op, Op::Record { .. }) {
         return Ruling::Unchanged;
     }

@@ -5,10 +5,10 @@ use serde::{Deserialize, Serialize};
 use super::databases::Databases;
 use super::error::SimulationError;
 use super::world::SimulatedCluster;
+use crate::api::creation::claims_of_set;
 use crate::api::decode::Objects;
 use crate::api::{self, Object};
 use crate::model::{PodKey, Str};
-use crate::offline::expand::claims_of_set;
 use crate::placement::ZONE;
 use crate::scheduler::Event;
 
@@ -55,7 +55,7 @@ pub struct StepPod {
 }
 
 /// A StatefulSet with its remaining steps.
-pub struct Scaled<'a> {
+pub(crate) struct Scaled<'a> {
     scaling: &'a Scaling,
     set: api::StatefulSet,
     /// All pods that it ever has, by ordinal.
@@ -72,7 +72,7 @@ impl Scaling {
 
     /// Sets the StatefulSet to its largest size, so that all pods can be created, and stores its
     /// real size.
-    pub fn widen<'a>(
+    pub(crate) fn widen<'a>(
         &'a self,
         index: usize,
         objects: &mut Objects,
@@ -91,7 +91,7 @@ impl Scaling {
 
 impl Scaled<'_> {
     /// Takes the pods of the StatefulSet out of the list, except for those of its first size.
-    pub fn hold_back(&mut self, objects: &mut Objects, pending: &mut Vec<api::Pod>) {
+    pub(crate) fn hold_back(&mut self, objects: &mut Objects, pending: &mut Vec<api::Pod>) {
         self.store_size(objects);
         self.pods = pending.iter().filter(|pod| self.scaling.owns(pod)).cloned().collect();
         let later: Vec<PodKey> = self.pods.iter().skip(self.replicas).map(Object::key).collect();
@@ -107,7 +107,7 @@ impl Scaled<'_> {
     }
 
     /// Runs all steps, each one until nothing changes any more.
-    pub fn run(
+    pub(crate) fn run(
         &mut self,
         world: &mut SimulatedCluster,
         count: impl Fn(&SimulatedCluster) -> Databases,

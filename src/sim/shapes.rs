@@ -24,7 +24,7 @@ pub enum PodShape {
 }
 
 /// The pods of a group share a unique label.
-pub const GROUP_SIZE: usize = 3;
+pub(crate) const GROUP_SIZE: usize = 3;
 
 const ZONES: usize = 3;
 const RACKS_PER_ZONE: usize = 10;
@@ -36,7 +36,7 @@ const RACK: &str = "topology.kubernetes.io/rack";
 const GROUP_LABEL: &str = "app";
 
 /// Creates equal nodes in three zones, with room for twice as many pods as needed.
-pub fn nodes(count: usize, pods: usize) -> Vec<api::Node> {
+pub(crate) fn nodes(count: usize, pods: usize) -> Vec<api::Node> {
     let pods_each = i64::try_from(2 * pods.div_ceil(count.max(1))).unwrap_or(i64::MAX).max(110);
     let room = |least: i64, each: i64| least.max(pods_each.saturating_mul(each));
     let amounts: ResourceList = [
@@ -50,7 +50,7 @@ pub fn nodes(count: usize, pods: usize) -> Vec<api::Node> {
 }
 
 /// Creates the pod with this number. Three consecutive pods form a group.
-pub fn pod(shape: PodShape, number: usize) -> api::Pod {
+pub(crate) fn pod(shape: PodShape, number: usize) -> api::Pod {
     let group: Str = format!("group-{}", number / GROUP_SIZE).into();
     let name: Str = format!("pod-{number}").into();
     let selector = LabelSelector {

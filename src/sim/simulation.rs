@@ -63,13 +63,8 @@ pub struct RunProgress {
 }
 
 impl Simulation {
-    /// Reads an experiment from a folder.
-    pub fn of_experiment(path: &Path, registry: &Registry) -> Result<Self, SimulationError> {
-        Self::of_input(Input::of_experiment(path, &[])?, None, registry)
-    }
-
     /// Schedules what is pending in any input. `configuration` replaces that of an experiment.
-    pub(crate) fn of_input(
+    pub fn of_input(
         mut input: Input,
         configuration: Option<&Path>,
         registry: &Registry,
@@ -92,17 +87,6 @@ impl Simulation {
             simulation.scale = experiment.scale;
         }
         Ok(simulation)
-    }
-
-    /// Reads a dump, and schedules its pending pods.
-    pub fn of_snapshot(
-        path: &Path,
-        configuration: Option<&Path>,
-        seed: u64,
-        registry: &Registry,
-    ) -> Result<Self, SimulationError> {
-        let input = Input::read(&[path.to_owned()], true)?;
-        Ok(Self { seed, ..Self::of_input(input, configuration, registry)? })
     }
 
     /// Schedules what is pending among these objects.
@@ -141,7 +125,7 @@ impl Simulation {
     }
 
     /// Reads failure domains from a file of kind Infrastructure.
-    pub fn declare(&mut self, infrastructure: &Path) -> Result<(), SimulationError> {
+    pub(crate) fn declare(&mut self, infrastructure: &Path) -> Result<(), SimulationError> {
         let snapshot = Snapshot::from_objects(&self.objects, None);
         self.settings.declare(infrastructure, &snapshot.view())?;
         self.configuration = self.settings.as_written()?;
@@ -302,7 +286,7 @@ impl Simulation {
     }
 
     /// The number of objects of unknown kinds in the input.
-    pub fn ignored(&self) -> BTreeMap<Str, usize> {
+    pub(crate) fn ignored(&self) -> BTreeMap<Str, usize> {
         let mut ignored = self.objects.other.clone();
         let kinds = self.settings.presets.catalogue().declaring_kinds();
         let read = self.objects.custom_resources.iter();
@@ -316,7 +300,7 @@ impl Simulation {
     }
 
     /// The invalid policies, with the reason. The namespace of a ClusterPlacementPolicy is empty.
-    pub fn refused_policies(&self) -> Vec<RefusedPolicy> {
+    pub(crate) fn refused_policies(&self) -> Vec<RefusedPolicy> {
         let own = &self.objects.placement_policies;
         let cluster = &self.objects.cluster_placement_policies;
         let (_, refused) = Catalogue::default().with_policies(own, cluster);
@@ -326,11 +310,6 @@ impl Simulation {
             error: error.to_string(),
         });
         refused.collect()
-    }
-
-    /// The name of the profile.
-    pub fn profile(&self) -> Str {
-        profile_of(&self.configuration)
     }
 
     fn run_all(

@@ -74,26 +74,26 @@ impl Strategy {
         }
     }
 
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         self.names()[0]
     }
 
-    pub fn title(self) -> &'static str {
+    pub(crate) fn title(self) -> &'static str {
         self.names()[1]
     }
 
     /// Accepts both names, and also the `schedulerName` of kube-scheduler.
-    pub fn named(text: &str) -> Option<Self> {
+    pub(crate) fn named(text: &str) -> Option<Self> {
         let is_named = |it: &Self| it.names().iter().any(|name| name.eq_ignore_ascii_case(text));
         Self::ALL.into_iter().find(is_named).or((text == DEFAULT_SCHEDULER).then_some(Self::Parity))
     }
 
-    pub fn is_quorate(self) -> bool {
+    pub(crate) fn is_quorate(self) -> bool {
         matches!(self, Self::Database | Self::Repair | Self::Required | Self::RequiredRepair)
     }
 
     /// Whether a member stays pending rather than take an unsafe node.
-    pub fn is_strict(self) -> bool {
+    pub(crate) fn is_strict(self) -> bool {
         matches!(self, Self::HardSpread | Self::Required | Self::RequiredRepair)
     }
 
@@ -123,7 +123,7 @@ impl TryFrom<String> for Strategy {
 impl Contest {
     /// The error says where the strategy can take part. One that evicts needs time to pass, and
     /// the search for the best placement needs all pods at once.
-    pub fn admit(self, strategy: Strategy) -> Result<Strategy, String> {
+    pub(crate) fn admit(self, strategy: Strategy) -> Result<Strategy, String> {
         let evicts = strategy.repairs() || strategy == Strategy::Descheduler;
         let expected = match strategy {
             _ if evicts && self != Self::Timeline => "simulate with a --timeline",
@@ -134,12 +134,12 @@ impl Contest {
         Err(format!("expected {expected} for this strategy"))
     }
 
-    pub fn strategies(self) -> impl Iterator<Item = Strategy> {
+    pub(crate) fn strategies(self) -> impl Iterator<Item = Strategy> {
         Strategy::ALL.into_iter().filter(move |strategy| self.admit(*strategy).is_ok())
     }
 
     /// Its strategies, as the manual spells them.
-    pub fn names(self) -> String {
+    pub(crate) fn names(self) -> String {
         let others =
             self.strategies().filter(|it| !matches!(it, Strategy::Database | Strategy::Parity));
         let names = ["quorate", "kube-scheduler"].into_iter().chain(others.map(Strategy::name));
@@ -148,17 +148,17 @@ impl Contest {
 }
 
 impl Contender {
-    pub fn built_in(strategy: impl Into<Strategy>) -> Self {
+    pub(crate) fn built_in(strategy: impl Into<Strategy>) -> Self {
         Self { strategy: strategy.into(), own: None }
     }
 
     /// The name in a sweep.
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         self.own.as_ref().map_or(self.strategy.name(), |(name, _)| name)
     }
 
     /// The name in texts.
-    pub fn title(&self) -> &str {
+    pub(crate) fn title(&self) -> &str {
         self.own.as_ref().map_or(self.strategy.title(), |(name, _)| name)
     }
 }

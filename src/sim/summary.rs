@@ -90,7 +90,7 @@ impl Summary {
     }
 
     /// Whether a database does not start, or one failure stops one that is built to survive it.
-    pub fn has_risk(&self) -> bool {
+    pub(crate) fn has_risk(&self) -> bool {
         !self.never_started.is_empty() || self.at_risk.len() > self.fragile
     }
 

@@ -114,7 +114,7 @@ impl Subject {
 }
 
 impl Shard {
-    pub const WHOLE: Self = Self { index: 0, count: 1 };
+    pub(crate) const WHOLE: Self = Self { index: 0, count: 1 };
 
     fn is_valid(self) -> bool {
         self.index < self.count && self.count <= SHARDS_MAX
@@ -170,7 +170,7 @@ impl ShardReport {
 
 impl SweepReport {
     /// Merges shards in any order. A shard may be there twice, because a Job can repeat a pod.
-    pub fn merge(shards: &[ShardReport]) -> Result<Self, MergeError> {
+    pub(crate) fn merge(shards: &[ShardReport]) -> Result<Self, MergeError> {
         let first = shards.first().ok_or(MergeError::Empty)?;
         let mut by_index = BTreeMap::new();
         for shard in shards {
@@ -234,7 +234,7 @@ fn summary(strategies: &[String], runs: &[SweepRun]) -> BTreeMap<String, Vec<Sta
 }
 
 impl Statistics {
-    pub fn of(profile: &str, mut values: Vec<u64>) -> Option<Self> {
+    pub(crate) fn of(profile: &str, mut values: Vec<u64>) -> Option<Self> {
         values.sort_unstable();
         let min = *values.first()?;
         let max = *values.last()?;

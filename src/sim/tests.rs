@@ -38,7 +38,8 @@ const NOT_READY: &str = "node.kubernetes.io/not-ready";
 fn simulate_file(name: &str) -> SimulationReport {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/placement");
     let registry = registry();
-    let mut simulation = Simulation::of_snapshot(&folder.join(name), None, 0, &registry).unwrap();
+    let input = super::input::Input::read(&[folder.join(name)], true).unwrap();
+    let mut simulation = Simulation::of_input(input, None, &registry).unwrap();
     simulation.compare_with(&[Placer::Parity]);
     simulation.run(&registry, |_, _| {}).unwrap()
 }

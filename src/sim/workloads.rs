@@ -12,7 +12,7 @@ use crate::offline::input::read_text;
 pub(super) const PLACEHOLDER: &str = "$(number)";
 
 /// The maximum number of copies: as many as the largest clusters have pods.
-pub const COUNT_MAX: u32 = 200_000;
+pub(crate) const COUNT_MAX: u32 = 200_000;
 
 /// A manifest that is used several times.
 #[derive(Clone, Debug, Deserialize)]
@@ -25,7 +25,11 @@ pub struct Workload {
 
 impl Workload {
     /// Adds the objects for all numbers.
-    pub fn add_to(&self, objects: &mut Objects, folder: &Path) -> Result<(), SimulationError> {
+    pub(crate) fn add_to(
+        &self,
+        objects: &mut Objects,
+        folder: &Path,
+    ) -> Result<(), SimulationError> {
         let path = folder.join(&self.manifest);
         let text = read_text(&path)?;
         let is_numbered = text.contains(PLACEHOLDER);

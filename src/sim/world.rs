@@ -12,8 +12,9 @@ use super::agenda::Agenda;
 use super::api_server::ApiServer;
 use super::volumes::Order;
 use crate::api;
+use crate::api::Kind;
 use crate::model::{Instant, PodKey};
-use crate::scheduler::{Credit, Effect, Event, Kind, Outcome, Reply, Scheduler};
+use crate::scheduler::{Credit, Effect, Event, Outcome, Reply, Scheduler};
 
 /// The shortest and the longest duration of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,7 +111,7 @@ impl SimulatedCluster {
         }
     }
 
-    pub fn now(&self) -> Instant {
+    pub(crate) fn now(&self) -> Instant {
         self.now
     }
 
@@ -149,12 +150,12 @@ impl SimulatedCluster {
     }
 
     /// Schedules the deletion of a pod.
-    pub fn delete_at(&mut self, at: Instant, key: PodKey) {
+    pub(crate) fn delete_at(&mut self, at: Instant, key: PodKey) {
         self.push(at, SimulatedEvent::Deleted(key));
     }
 
     /// The number of pods that were bound since the start.
-    pub fn bound(&self) -> usize {
+    pub(crate) fn bound(&self) -> usize {
         self.api.bound()
     }
 

@@ -29,13 +29,13 @@ use self::claims::MemberClaims;
 use self::controllers::Controllers;
 use self::families::Families;
 use self::group::is_by_ordinal;
-pub use self::group::{Group, Member, SizeSource};
+pub(crate) use self::group::{Group, Member, SizeSource};
 pub(crate) use self::growth::CREATED_TOGETHER;
 use self::peers::Peers;
-pub use self::peers::SHARING_MAX;
+pub(crate) use self::peers::SHARING_MAX;
 use self::replica_sets::ReplicaSet;
 use self::sets::{NodeNeeds, Set};
-pub use self::sets::{Replica, replicas};
+pub(crate) use self::sets::{Replica, replicas};
 pub(crate) use self::sizes::MemberSize;
 use self::sizes::Sizes;
 use super::declarations::Declarations;
@@ -43,7 +43,8 @@ use super::node_set::{NodeIndex, NodeSet};
 use super::per_node::PerNode;
 use super::pod_info::PodInfo;
 use crate::api;
-use crate::groups::{Catalogue, GroupKey, MemberCandidate, Membership, Primaries, ResourceKind};
+use crate::api::Primaries;
+use crate::groups::{Catalogue, GroupKey, MemberCandidate, Membership, ResourceKind};
 use crate::model::{Labels, PodKey, Str};
 
 /// All replica groups of the cluster. There are none until a catalogue of presets is set.

@@ -31,7 +31,7 @@ pub struct PodCount {
 }
 
 /// Matching pods by node; nodes without any are left out.
-pub type NodeCounts = PerNode<PodCount>;
+pub(crate) type NodeCounts = PerNode<PodCount>;
 
 /// A cache of recent queries, each with its counts of matching pods.
 ///

@@ -33,8 +33,4 @@ impl Overlay {
         self.added.retain(|(moved, _)| moved.uid != pod.uid);
         self.removed.insert(pod.uid.clone());
     }
-
-    pub fn is_empty(&self) -> bool {
-        self.added.is_empty() && self.removed.is_empty() && self.claims.is_empty()
-    }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::model::{LabelSelector, PodKey, Str};
 
 /// A selector that is a plain map of labels.
-pub type MapSelector = BTreeMap<Str, Str>;
+pub(crate) type MapSelector = BTreeMap<Str, Str>;
 
 /// The pod selectors of Services and controllers, by the namespace and name of the object.
 #[derive(Clone, Debug, Default)]

@@ -12,20 +12,9 @@ pub struct PerNode<T> {
 }
 
 impl<T: Copy + Default + PartialEq> PerNode<T> {
-    pub fn get(&self, node: NodeIndex) -> T {
-        match self.find(node) {
-            Ok(position) => self.entries[position].1,
-            Err(_) => T::default(),
-        }
-    }
-
     /// The nodes that have a value, ascending.
     pub fn as_slice(&self) -> &[(NodeIndex, T)] {
         &self.entries
-    }
-
-    pub fn len(&self) -> usize {
-        self.entries.len()
     }
 
     pub fn is_empty(&self) -> bool {

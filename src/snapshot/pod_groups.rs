@@ -9,7 +9,7 @@ use crate::model::{PodKey, Str};
 
 /// The most pods of one PodGroup that are scheduled in one step. The step blocks all other
 /// scheduling, for about 0.1 s in a cluster of 5,000 nodes.
-pub const GANG_PODS_MAX: usize = 512;
+pub(crate) const GANG_PODS_MAX: usize = 512;
 
 /// All PodGroups, and all pods that name one.
 #[derive(Debug, Default)]

@@ -110,9 +110,9 @@ pub struct HostPort {
 }
 
 /// The type of the condition that a pod gets when it is about to be evicted.
-pub const DISRUPTION_TARGET: &str = "DisruptionTarget";
+pub(crate) const DISRUPTION_TARGET: &str = "DisruptionTarget";
 /// The reason in a pod's `DisruptionTarget` condition if a scheduler preempts the pod.
-pub const PREEMPTION_BY_SCHEDULER: &str = "PreemptionByScheduler";
+pub(crate) const PREEMPTION_BY_SCHEDULER: &str = "PreemptionByScheduler";
 
 /// A kubelet sets the start time and the first conditions together. The rest is a margin.
 const FIRST_REPORT_WITHIN: Duration = Duration::from_secs(5);

@@ -83,11 +83,6 @@ impl Policies {
         self.refused.get(key)
     }
 
-    /// Returns the policies that are ignored because of an error, each with that error.
-    pub fn refusals(&self) -> impl Iterator<Item = (&PodKey, &PolicyError)> {
-        self.refused.iter()
-    }
-
     /// Builds a new catalogue from the presets and the policies. Returns None if neither has
     /// changed since the last call, or if there are no presets.
     pub(super) fn take_catalogue(&mut self) -> Option<Catalogue> {

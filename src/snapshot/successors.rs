@@ -5,10 +5,10 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use super::volumes::ClaimInfo;
-use super::{PodInfo, REVISION, Snapshot};
+use super::{PodInfo, Snapshot};
 use crate::api::admission::DEFAULTED;
 use crate::api::creation::{
-    admit_new, claims_of_set, default_class, pod_of_set, takes_default_class,
+    REVISION, admit_new, claims_of_set, default_class, pod_of_set, takes_default_class,
 };
 use crate::api::operators::claims::{declared_claim, declaring_resource};
 use crate::api::{Container, Object, Objects, Pod, PodSpec, StatefulSet};

@@ -7,7 +7,7 @@ use crate::api;
 use crate::model::{Labels, Selector, SelectorError, Str, compile_optional};
 
 /// The labels of each known namespace, by its name.
-pub type Namespaces = BTreeMap<Str, Labels>;
+pub(crate) type Namespaces = BTreeMap<Str, Labels>;
 
 /// The namespaces to which a term applies: the listed ones, and those whose labels match the
 /// selector.

@@ -27,7 +27,7 @@ pub struct TopologyColumn {
 
 /// A sum for each domain of a topology column. All sums start at 0.
 #[derive(Clone, Debug)]
-pub struct DomainSums {
+pub(crate) struct DomainSums {
     column: Arc<TopologyColumn>,
     sums: Vec<i64>,
     touched: Vec<Domain>,
@@ -139,16 +139,16 @@ impl TopologyColumn {
 }
 
 impl DomainSums {
-    pub fn new(column: Arc<TopologyColumn>) -> Self {
+    pub(crate) fn new(column: Arc<TopologyColumn>) -> Self {
         Self { sums: vec![0; column.len()], touched: Vec::new(), nonzero: 0, column }
     }
 
-    pub fn column(&self) -> &TopologyColumn {
+    pub(crate) fn column(&self) -> &TopologyColumn {
         &self.column
     }
 
     /// Adds `amount` to the sum of the node's domain. Does nothing if the node lacks the key.
-    pub fn add(&mut self, node: NodeIndex, amount: i64) {
+    pub(crate) fn add(&mut self, node: NodeIndex, amount: i64) {
         let Some(domain) = self.column.domain(node) else {
             return;
         };
@@ -167,29 +167,29 @@ impl DomainSums {
     }
 
     #[inline]
-    pub fn get(&self, domain: Domain) -> i64 {
+    pub(crate) fn get(&self, domain: Domain) -> i64 {
         self.sums.get(domain.index()).copied().unwrap_or(0)
     }
 
     /// Returns the sum of the node's domain, or 0 if the node lacks the key.
     #[inline]
-    pub fn at(&self, node: NodeIndex) -> i64 {
+    pub(crate) fn at(&self, node: NodeIndex) -> i64 {
         self.column.domain(node).map_or(0, |domain| self.get(domain))
     }
 
     /// Returns the domains that `add` was called for, in order. A domain can appear more than once
     /// if its sum was back at 0 in between.
-    pub fn touched(&self) -> &[Domain] {
+    pub(crate) fn touched(&self) -> &[Domain] {
         &self.touched
     }
 
     /// The number of domains whose sum is not 0.
-    pub fn nonzero(&self) -> usize {
+    pub(crate) fn nonzero(&self) -> usize {
         self.nonzero
     }
 
     /// Adds to `into` the nodes of all domains whose sum is above `limit`.
-    pub fn add_nodes_above(&self, limit: i64, into: &mut NodeSet) {
+    pub(crate) fn add_nodes_above(&self, limit: i64, into: &mut NodeSet) {
         let add = |domain: Domain| {
             if self.get(domain) > limit {
                 self.column.add_nodes(domain, into);

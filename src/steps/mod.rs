@@ -13,8 +13,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 pub(crate) use self::block::{command_lines, guard, hint_lines, in_one_block};
-pub use self::command::Command;
-pub(crate) use self::command::Permission;
+pub(crate) use self::command::{Command, Permission};
 pub(crate) use self::constructors::WAIT_MAX;
 pub(crate) use self::text::{capital, printable, quote, sentence, url_segment};
 use crate::model::Str;

@@ -7,8 +7,8 @@
 use crate::api::volume::PersistentVolumeClaimSource;
 use crate::api::{self, ResourceList};
 use crate::model::{
-    LabelSelector, Labels, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm,
-    PreferredSchedulingTerm, Quantity, Str, Taint, Toleration,
+    LabelSelector, Labels, NodeSelector, NodeSelectorTerm, PreferredSchedulingTerm, Quantity, Str,
+    Taint, Toleration,
 };
 
 /// Builds a pod. By default, its uid is its namespace and name.
@@ -35,7 +35,8 @@ pub fn node(name: &str) -> NodeBuilder {
     NodeBuilder(node).allocatable(&[("pods", "110")])
 }
 
-pub fn namespace(name: &str, labels: &[(&str, &str)]) -> api::Namespace {
+#[cfg(test)]
+pub(crate) fn namespace(name: &str, labels: &[(&str, &str)]) -> api::Namespace {
     let mut namespace = api::Namespace::default();
     namespace.metadata.name = name.into();
     namespace.metadata.labels = Labels::from_iter(labels.iter().copied());
@@ -43,13 +44,18 @@ pub fn namespace(name: &str, labels: &[(&str, &str)]) -> api::Namespace {
 }
 
 /// A selector for these labels.
-pub fn selector(labels: &[(&str, &str)]) -> LabelSelector {
+pub(crate) fn selector(labels: &[(&str, &str)]) -> LabelSelector {
     LabelSelector { match_labels: texts(labels).collect(), ..LabelSelector::default() }
 }
 
 /// A condition of a node selector term.
-pub fn requirement(key: &str, operator: &str, values: &[&str]) -> NodeSelectorRequirement {
-    NodeSelectorRequirement {
+#[cfg(test)]
+pub(crate) fn requirement(
+    key: &str,
+    operator: &str,
+    values: &[&str],
+) -> crate::model::NodeSelectorRequirement {
+    crate::model::NodeSelectorRequirement {
         key: key.into(),
         operator: operator.into(),
         values: values.iter().map(|value| Str::from(*value)).collect(),
@@ -57,7 +63,10 @@ pub fn requirement(key: &str, operator: &str, values: &[&str]) -> NodeSelectorRe
 }
 
 /// A term with conditions on labels.
-pub fn node_term(expressions: impl Into<Vec<NodeSelectorRequirement>>) -> NodeSelectorTerm {
+#[cfg(test)]
+pub(crate) fn node_term(
+    expressions: impl Into<Vec<crate::model::NodeSelectorRequirement>>,
+) -> NodeSelectorTerm {
     NodeSelectorTerm { match_expressions: expressions.into(), ..NodeSelectorTerm::default() }
 }
 

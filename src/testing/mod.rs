@@ -2,13 +2,14 @@
 
 mod builders;
 mod random_cluster;
-pub mod storage;
+pub(crate) mod storage;
 #[cfg(feature = "planted")]
-pub mod successors;
+pub(crate) mod successors;
 
-pub use builders::{
-    NodeBuilder, PodBuilder, namespace, node, node_term, pod, requirement, selector,
-};
+pub(crate) use builders::selector;
+pub use builders::{NodeBuilder, PodBuilder, node, pod};
+#[cfg(test)]
+pub(crate) use builders::{namespace, node_term, requirement};
 pub use random_cluster::random_cluster;
 
 /// A preset with one part for the pods with the label `app: db`. `fields` has the other fields of

@@ -170,7 +170,7 @@ impl ClassBuilder {
 }
 
 /// The free storage for a class on nodes with this label.
-pub fn capacity(
+pub(crate) fn capacity(
     name: &str,
     class: &str,
     topology: (&str, &str),
@@ -189,7 +189,7 @@ pub fn capacity(
 }
 
 /// The CSINode of a node: the names of its drivers, and their volume limits.
-pub fn csi_node(name: &str, drivers: &[(&str, Option<i32>)]) -> api::CsiNode {
+pub(crate) fn csi_node(name: &str, drivers: &[(&str, Option<i32>)]) -> api::CsiNode {
     use crate::api::storage::{CsiNodeDriver, VolumeNodeResources};
     let mut node = api::CsiNode::default();
     node.metadata.name = name.into();

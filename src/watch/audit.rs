@@ -32,7 +32,7 @@ pub enum Audit {
 
 /// The next step for the code that runs the audit.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AuditStep {
+pub(crate) enum AuditStep {
     /// Wait until this time.
     Wait(Instant),
     /// Wait for an answer or a change.
@@ -47,7 +47,7 @@ pub enum AuditStep {
 
 /// The schedule and the progress of the audits of a kind.
 #[derive(Debug)]
-pub struct Auditor {
+pub(crate) struct Auditor {
     /// None for no audits.
     every: Option<Duration>,
     phase: AuditPhase,
@@ -75,12 +75,12 @@ enum AuditPhase {
 }
 
 impl Auditor {
-    pub fn new(every: Option<Duration>) -> Self {
+    pub(crate) fn new(every: Option<Duration>) -> Self {
         Self { every, phase: AuditPhase::Unsynced }
     }
 
     /// What to do now. `reached` is the version of the watch; none before its first list.
-    pub fn next(&mut self, now: Instant, reached: Option<Reached<'_>>) -> AuditStep {
+    pub(crate) fn next(&mut self, now: Instant, reached: Option<Reached<'_>>) -> AuditStep {
         let (Some(every), Some(reached)) = (self.every, reached) else {
             return AuditStep::Hold;
         };
@@ -114,7 +114,7 @@ impl Auditor {
     }
 
     /// Handles a page. Returns what to report.
-    pub fn page(&mut self, page: Page) -> Audit {
+    pub(crate) fn page(&mut self, page: Page) -> Audit {
         let Page { items, unreadable, resource_version, continue_token } = page;
         if let AuditPhase::Asked { lists } = self.phase {
             self.phase = match continue_token.is_empty() {
@@ -126,7 +126,7 @@ impl Auditor {
     }
 
     /// A page did not arrive, so the audit has failed.
-    pub fn failed(&mut self, now: Instant) {
+    pub(crate) fn failed(&mut self, now: Instant) {
         let wait = self.every.map_or(AUDIT_AGAIN, |every| every.min(AUDIT_AGAIN));
         self.phase = AuditPhase::Due(now.plus(wait));
     }
@@ -144,7 +144,7 @@ impl Auditor {
 
 /// Compares a list with the cache.
 #[derive(Debug, Default)]
-pub struct CacheComparison {
+pub(crate) struct CacheComparison {
     /// The objects that have changed since the audit started.
     touched: FxHashSet<PodKey>,
     listed: FxHashSet<PodKey>,
@@ -154,7 +154,7 @@ pub struct CacheComparison {
 
 /// A difference: the cache is wrong.
 #[derive(Clone, Debug, PartialEq)]
-pub enum CacheDifference {
+pub(crate) enum CacheDifference {
     /// The API server has this object; the cache has a different one or none.
     Differs { key: PodKey, object: ObjectChange, field: &'static str },
     /// The API server does not have this object.
@@ -163,7 +163,7 @@ pub enum CacheDifference {
 
 impl CacheComparison {
     /// An object in the cache has just changed.
-    pub fn touch(&mut self, key: &PodKey) {
+    pub(crate) fn touch(&mut self, key: &PodKey) {
         if planted(Bug::HastyAudit) || self.touched.contains(key) {
             return;
         }
@@ -172,7 +172,7 @@ impl CacheComparison {
     }
 
     /// Handles a page. `differs` returns the field in which an object differs from the cache.
-    pub fn page(
+    pub(crate) fn page(
         &mut self,
         items: impl Iterator<Item = ObjectChange>,
         unreadable: Vec<PodKey>,
@@ -191,7 +191,7 @@ impl CacheComparison {
     }
 
     /// All differences, by name.
-    pub fn end(self, known: impl Iterator<Item = PodKey>) -> Vec<CacheDifference> {
+    pub(crate) fn end(self, known: impl Iterator<Item = PodKey>) -> Vec<CacheDifference> {
         let untouched = known.filter(|key| !self.touched.contains(key));
         let mut gone: Vec<PodKey> = untouched.filter(|key| !self.listed.contains(key)).collect();
         gone.sort();

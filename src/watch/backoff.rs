@@ -5,12 +5,12 @@ use std::time::Duration;
 use crate::model::Instant;
 
 /// The delay after the first failure, as in client-go.
-pub const DELAY_MIN: Duration = Duration::from_millis(800);
+pub(crate) const DELAY_MIN: Duration = Duration::from_millis(800);
 /// The longest delay after rejections, as in client-go.
-pub const DELAY_MAX: Duration = Duration::from_secs(30);
+pub(crate) const DELAY_MAX: Duration = Duration::from_secs(30);
 /// The longest delay while there is no answer. It is short, because requests to a dead server cost
 /// nothing, and a server that returns should be found soon.
-pub const UNREACHABLE_DELAY_MAX: Duration = Duration::from_secs(5);
+pub(crate) const UNREACHABLE_DELAY_MAX: Duration = Duration::from_secs(5);
 /// After this long without a failure, the delays start again from the first one, as in client-go.
 const FORGET_AFTER: Duration = Duration::from_secs(120);
 

@@ -8,7 +8,7 @@ use crate::model::Str;
 /// Changes in the order of the API server. A newer state of an object replaces an unread older one.
 /// Deletions always stay, even if nobody has read the object.
 #[derive(Debug, Default)]
-pub struct Batch {
+pub(crate) struct Batch {
     slots: Vec<Option<ObjectChange>>,
     /// The position of the unread state of each object, by uid.
     unread: FxHashMap<Str, usize>,
@@ -16,7 +16,7 @@ pub struct Batch {
 }
 
 impl Batch {
-    pub fn push(&mut self, change: ObjectChange) {
+    pub(crate) fn push(&mut self, change: ObjectChange) {
         let older = match change.meta() {
             Some(meta) if meta.uid.is_empty() => None,
             Some(meta) => self.unread.insert(meta.uid.clone(), self.slots.len()),
@@ -30,16 +30,12 @@ impl Batch {
         self.length += 1;
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.length
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.length == 0
-    }
-
     /// All changes so far, oldest first.
-    pub fn take(&mut self) -> Vec<ObjectChange> {
+    pub(crate) fn take(&mut self) -> Vec<ObjectChange> {
         self.unread.clear();
         self.length = 0;
         std::mem::take(&mut self.slots).into_iter().flatten().collect()
@@ -73,7 +69,7 @@ mod tests {
             }
             assert_eq!(batch.len(), expected.len());
             assert_eq!(batch.take(), expected);
-            assert!(batch.is_empty());
+            assert_eq!(batch.len(), 0);
         };
         check(vec![], vec![]);
         check(

@@ -16,11 +16,11 @@ pub struct Failure {
 
 impl Failure {
     /// There was no answer: no connection, or a broken one.
-    pub fn unreachable() -> Self {
+    pub(crate) fn unreachable() -> Self {
         Self::default()
     }
 
-    pub fn with_code(code: u16, reason: &str) -> Self {
+    pub(crate) fn with_code(code: u16, reason: &str) -> Self {
         Self { code, reason: reason.into(), retry_after: None }
     }
 

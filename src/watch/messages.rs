@@ -18,7 +18,7 @@ pub enum Request {
 
 /// A page of a list.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Page {
+pub(crate) struct Page {
     pub items: Vec<ObjectChange>,
     /// Objects that could not be decoded. They do not count as deleted.
     pub unreadable: Vec<PodKey>,

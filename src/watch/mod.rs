@@ -9,12 +9,13 @@ mod ledger;
 mod messages;
 mod protocol;
 
-pub use audit::{Audit, AuditStep, Auditor, CacheComparison, CacheDifference};
-pub use backoff::{DELAY_MAX, DELAY_MIN, UNREACHABLE_DELAY_MAX};
-pub use batch::Batch;
-pub use failure::Failure;
-pub use messages::{Page, Request, StreamEvent};
-pub use protocol::{PAGE_LIMIT, RELIST_AFTER, Reached, SILENCE_MAX, Watch, WatchStep};
+pub(crate) use audit::{Audit, AuditStep, Auditor, CacheComparison, CacheDifference};
+pub(crate) use batch::Batch;
+pub(crate) use failure::Failure;
+pub use messages::StreamEvent;
+pub(crate) use messages::{Page, Request};
+pub(crate) use protocol::SILENCE_MAX;
+pub use protocol::{Watch, WatchStep};
 
 #[cfg(test)]
 mod tests;

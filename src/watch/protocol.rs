@@ -12,7 +12,7 @@ use crate::planted::{Bug, planted};
 
 /// The version that a watch has reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Reached<'a> {
+pub(crate) struct Reached<'a> {
     pub version: &'a Str,
     /// The number of completed lists. Objects that were created and deleted between two lists are
     /// in none.
@@ -20,9 +20,9 @@ pub struct Reached<'a> {
 }
 
 /// The number of objects per page, as in client-go.
-pub const PAGE_LIMIT: u32 = 500;
+pub(crate) const PAGE_LIMIT: u32 = 500;
 /// A watch without news for this long is stale.
-pub const SILENCE_MAX: Duration = Duration::from_secs(90);
+pub(crate) const SILENCE_MAX: Duration = Duration::from_secs(90);
 /// A watch without news for this long is opened again. The API server sends a bookmark about every
 /// minute, so a silent watch may be broken.
 const REOPEN_AFTER: Duration = Duration::from_secs(75);
@@ -31,7 +31,7 @@ const REOPEN_AFTER: Duration = Duration::from_secs(75);
 const SECOND_CHANCE: Duration = Duration::from_secs(5);
 /// If a watch fails this long after its last event or bookmark, it is not continued: everything is
 /// listed.
-pub const RELIST_AFTER: Duration = Duration::from_secs(180);
+pub(crate) const RELIST_AFTER: Duration = Duration::from_secs(180);
 /// A watch that ends sooner than this counts as a failure, so that it is not reopened in a loop.
 const WATCH_LIFE_MIN: Duration = Duration::from_secs(1);
 /// A watch with news this long after its start has worked, so the next failure counts as the first
@@ -145,12 +145,12 @@ impl Watch {
 
     /// The same for a kind that the API server may not have, such as one from a
     /// CustomResourceDefinition.
-    pub fn optional(kind: Option<Kind>) -> Self {
+    pub(crate) fn optional(kind: Option<Kind>) -> Self {
         Self { is_absence: Failure::is_not_found, ..Self::new(kind) }
     }
 
     /// The same for a kind that may also be forbidden.
-    pub fn where_allowed(kind: Option<Kind>) -> Self {
+    pub(crate) fn where_allowed(kind: Option<Kind>) -> Self {
         let is_absence = |failure: &Failure| failure.is_not_found() || failure.is_forbidden();
         Self { is_absence, ..Self::new(kind) }
     }
@@ -195,7 +195,7 @@ impl Watch {
     }
 
     /// A page arrived.
-    pub fn page(&mut self, now: Instant, page: Page) {
+    pub(crate) fn page(&mut self, now: Instant, page: Page) {
         if !matches!(self.phase, WatchPhase::Paging { .. }) {
             return;
         }
@@ -252,7 +252,7 @@ impl Watch {
     }
 
     /// A list has an object that cannot be decoded. It does not count as deleted.
-    pub fn keep(&mut self, key: &PodKey) {
+    pub(crate) fn keep(&mut self, key: &PodKey) {
         self.ledger.keep(key);
     }
 
@@ -266,7 +266,7 @@ impl Watch {
     }
 
     /// The stream ended without an error.
-    pub fn ended(&mut self, now: Instant, random: u64) {
+    pub(crate) fn ended(&mut self, now: Instant, random: u64) {
         match self.phase {
             WatchPhase::Watching { opened, .. } if now.since(opened) >= WATCH_LIFE_MIN => {
                 self.phase = WatchPhase::Resume { at: now };
@@ -276,7 +276,7 @@ impl Watch {
     }
 
     /// The request was rejected, or the connection broke.
-    pub fn failed(&mut self, now: Instant, failure: &Failure, random: u64) {
+    pub(crate) fn failed(&mut self, now: Instant, failure: &Failure, random: u64) {
         if (self.is_absence)(failure) {
             return self.not_known(now);
         }
@@ -317,7 +317,7 @@ impl Watch {
     }
 
     /// The number of changes that have not been taken.
-    pub fn pending(&self) -> usize {
+    pub(crate) fn pending(&self) -> usize {
         self.changes.len()
     }
 
@@ -327,20 +327,20 @@ impl Watch {
     }
 
     /// Whether the API server does not have the kind, or does not allow access.
-    pub fn is_absent(&self) -> bool {
+    pub(crate) fn is_absent(&self) -> bool {
         self.absent
     }
 
     /// The version up to which all changes are delivered; none before the first list, and for a
     /// kind that cannot be listed.
-    pub fn reached(&self) -> Option<Reached<'_>> {
+    pub(crate) fn reached(&self) -> Option<Reached<'_>> {
         (self.is_synced() && !self.absent)
             .then_some(Reached { version: &self.version, lists: self.lists })
     }
 
     /// Sets a goal: the watch must reach this version, which a consistent read has just returned.
     /// Without a version, only a list that starts now is enough.
-    pub fn reach(&mut self, now: Instant, version: Option<Str>) {
+    pub(crate) fn reach(&mut self, now: Instant, version: Option<Str>) {
         let by = if version.is_some() { now.plus(REACH_WAIT) } else { now };
         self.goal = Some(Goal { version, by, listing: false });
         if self.absent {
@@ -351,7 +351,7 @@ impl Watch {
     }
 
     /// Whether the watch has reached the last goal.
-    pub fn has_reached(&self) -> bool {
+    pub(crate) fn has_reached(&self) -> bool {
         self.goal.is_none()
     }
 
@@ -361,12 +361,12 @@ impl Watch {
     }
 
     /// The number of completed lists.
-    pub fn lists(&self) -> u64 {
+    pub(crate) fn lists(&self) -> u64 {
         self.lists
     }
 
     /// When the state was last known to be current: at the last event, bookmark or completed list.
-    pub fn heard(&self) -> Option<Instant> {
+    pub(crate) fn heard(&self) -> Option<Instant> {
         self.heard
     }
 

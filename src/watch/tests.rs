@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use super::protocol::PAGE_LIMIT;
 use super::*;
 use crate::api::{Change, Kind, Node, ObjectChange};
 use crate::model::{Instant, PodKey};

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use flate2::read::GzDecoder;
-use quorate::groups::Preset;
+use quorate::internal::groups::Preset;
 use serde_json::Value;
 
 use super::{fields, json, path, read, releases};
@@ -208,8 +208,8 @@ fn the_later_timelines_play() {
     play_timelines(releases("inputs.tar.gz").filter(|release| release != OLDEST));
 }
 
-fn play_timelines(releases: impl IntoIterator<Item = String>) {
-    for release in releases {
+fn play_timelines(commits: impl IntoIterator<Item = String>) {
+    for release in commits {
         let file = format!("tests/compatibility/{release}/dump.json");
         let folder =
             unpacked(&release, "inputs.tar.gz", "timeline").join("simulations/service-catalog");

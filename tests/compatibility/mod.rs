@@ -62,7 +62,7 @@ fn fields(value: &Value, path: &str) -> BTreeSet<String> {
 
 #[test]
 fn all_commands_and_flags_exist() {
-    let mut program = quorate::cli::Cli::command();
+    let mut program = quorate::internal::cli::Cli::command();
     program.build();
     for line in read_all("flags.txt").lines() {
         let (flags, names): (Vec<_>, Vec<_>) =
@@ -125,7 +125,10 @@ fn the_first_schema_of_the_audit_has_its_types_and_names() {
 #[test]
 fn all_metrics_exist() {
     for name in read_all("metrics.txt").lines() {
-        assert!(quorate::metrics::families().iter().any(|family| family.name == name), "{name}");
+        assert!(
+            quorate::internal::metrics::families().iter().any(|family| family.name == name),
+            "{name}"
+        );
     }
 }
 

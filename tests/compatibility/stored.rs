@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use quorate::api;
-use quorate::model::Instant;
-use quorate::plugins::registry;
-use quorate::scheduler::recording::{Reader, replay};
-use quorate::scheduler::{Credit, Event, Op};
-use quorate::testing::{NodeBuilder, node, pod};
+use quorate::internal::api;
+use quorate::internal::model::Instant;
+use quorate::internal::plugins::registry;
+use quorate::internal::scheduler::recording::{Reader, replay};
+use quorate::internal::scheduler::{Credit, Event, Op};
+use quorate::internal::testing::{NodeBuilder, node, pod};
 use serde_json::{Value, json};
 
 use super::read;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{Namespace, Pod};
-use quorate::groups::Preset;
-use quorate::groups::admission::{Stamp, manifests};
+use quorate::internal::groups::Preset;
+use quorate::internal::groups::admission::{Stamp, manifests};
 use serde_json::{Value, json};
 
 use crate::command::quorate;

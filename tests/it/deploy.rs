@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolume, Pod, ServiceAccount};
-use quorate::api::Kind;
+use quorate::internal::api::Kind;
 use serde_json::{Value, json};
 
 use crate::command::run;

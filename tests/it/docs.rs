@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use quorate::analysis::conformance::ConformanceReport;
-use quorate::metrics;
+use quorate::internal::analysis::conformance::ConformanceReport;
+use quorate::internal::metrics;
 use quorate::plugin::{NodeIndex, PodInfo, View};
 
 use crate::command::run;
@@ -113,12 +113,13 @@ fn the_manual_is_short() {
 #[test]
 fn the_manual_has_each_database_plugin_with_its_weight() {
     let rows = table(&read("docs/scheduling.md"), "| plugin | weight | what it does |");
-    let registry = quorate::plugins::registry();
-    let own = registry.iter().filter(|plugin| plugin.base == quorate::config::Base::Database);
+    let registry = quorate::internal::plugins::registry();
+    let own =
+        registry.iter().filter(|plugin| plugin.base == quorate::internal::config::Base::Database);
     for plugin in own {
         let row = rows.iter().find(|row| row[0].starts_with(&format!("[{}]", plugin.name)));
         let weight = row.unwrap_or_else(|| panic!("{} is missing", plugin.name))[1].parse().ok();
-        let scores = plugin.points.contains(&quorate::config::Point::Score);
+        let scores = plugin.points.contains(&quorate::internal::config::Point::Score);
         assert_eq!(weight, scores.then_some(plugin.weight), "{}", plugin.name);
     }
 }

@@ -6,20 +6,21 @@ mod large;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use quorate::analysis::audit::{
+use quorate::internal::analysis::audit::{
     Acceptances, AuditQuestion, AuditReport, Finding, Loss, Remedy, audit,
 };
-use quorate::api::Objects;
-use quorate::framework::Framework;
-use quorate::groups::{Catalogue, built_in};
-use quorate::offline::input::read_snapshot;
-use quorate::placement::map::{Database, Host, Map, PlacedMember};
-use quorate::placement::{FailureDomains, Topology};
-use quorate::plugins::registry;
-use quorate::report::page::{HtmlPage, Placement};
-use quorate::sim::placer::{Placer, PlacerSettings};
-use quorate::snapshot::Snapshot;
-use quorate::testing::random_cluster;
+use quorate::internal::api::Objects;
+use quorate::internal::framework::Framework;
+use quorate::internal::groups::{Catalogue, built_in};
+use quorate::internal::offline::input::read_snapshot;
+use quorate::internal::placement::map::{Database, Host, Map, PlacedMember};
+use quorate::internal::placement::{FailureDomains, Topology};
+use quorate::internal::plugins::registry;
+use quorate::internal::report::Invocation;
+use quorate::internal::report::page::{HtmlPage, Placement};
+use quorate::internal::sim::placer::{Placer, PlacerSettings};
+use quorate::internal::snapshot::Snapshot;
+use quorate::internal::testing::random_cluster;
 use serde_json::Value;
 
 use self::browser::Browser;
@@ -129,7 +130,8 @@ fn a_click_stops_the_databases_that_the_audit_names() {
     for (name, cluster) in cases.chain(random).chain(sick) {
         let map = cluster.map();
         let health = cluster.audit(&[]).health;
-        let page = HtmlPage::new("Clicks", "", &map, &[]).with_health(&health);
+        let page =
+            HtmlPage::new("Clicks", "", &map, &[], &Invocation::plain()).with_health(&health);
         browser.open(&write(&name, &page), "", WIDTHS[2]);
         let answers = browser.value(SWITCH_EACH);
         for answer in answers.as_array().unwrap() {
@@ -234,7 +236,8 @@ fn the_page_fits_three_widths() {
     let map = cluster.map();
     let report = cluster.audit(&[]);
     assert!(!report.findings.is_empty());
-    let file = write("widths", &HtmlPage::new("Widths", "", &map, &report.findings));
+    let file =
+        write("widths", &HtmlPage::new("Widths", "", &map, &report.findings, &Invocation::plain()));
     for width in WIDTHS {
         browser.open(&file, "", width);
         let hidden = browser
@@ -248,7 +251,7 @@ fn the_page_fits_three_widths() {
 fn the_keyboard_switches_domains_and_a_link_shows_the_same() {
     let mut browser = Browser::start("keyboard");
     let map = hosts_and_database("db", "orders");
-    let file = write("keyboard", &HtmlPage::new("Keyboard", "", &map, &[]));
+    let file = write("keyboard", &HtmlPage::new("Keyboard", "", &map, &[], &Invocation::plain()));
     browser.open(&file, "", WIDTHS[2]);
     let focus = "document.activeElement.textContent";
     while browser.text(focus) != "Switch off zone a" {
@@ -340,7 +343,8 @@ fn elements(browser: &mut Browser, finding: &Finding, name: &str) -> Value {
         },
         ..finding.clone()
     };
-    let file = write("names", &HtmlPage::new("Names", name, &map, &[finding]));
+    let file =
+        write("names", &HtmlPage::new("Names", name, &map, &[finding], &Invocation::plain()));
     browser.open(&file, "", WIDTHS[2]);
     browser.value("document.querySelectorAll('.switch')[0].click()");
     browser.value(

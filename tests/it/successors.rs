@@ -7,11 +7,11 @@ use std::time::Duration;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{LimitRange, PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
-use quorate::api::{self, Object, Objects};
-use quorate::offline::admission::admit;
-use quorate::offline::expand::missing_pods;
-use quorate::offline::input::read_snapshot;
-use quorate::snapshot::volumes::ClaimInfo;
+use quorate::internal::api::creation::admit;
+use quorate::internal::api::{self, Object, Objects};
+use quorate::internal::offline::expand::missing_pods;
+use quorate::internal::offline::input::read_snapshot;
+use quorate::internal::snapshot::volumes::ClaimInfo;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
@@ -218,7 +218,7 @@ fn derived_pods_and_claims_equal_those_of_the_real_controller() {
     // Only the build of the full suite exports this function.
     #[cfg(feature = "planted")]
     {
-        let (pods, claims) = quorate::testing::successors::successors(&before);
+        let (pods, claims) = quorate::internal::testing::successors::successors(&before);
         check("successors", fields(pods, claims));
     }
     before.pods.clear();

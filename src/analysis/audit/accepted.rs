@@ -19,7 +19,7 @@ pub struct Acceptances {
 }
 
 impl Acceptances {
-    pub fn new(
+    pub(crate) fn new(
         named: BTreeMap<String, Str>,
         custom_resources: &[CustomResource],
         stateful_sets: &[StatefulSet],

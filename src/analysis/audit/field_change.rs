@@ -24,7 +24,7 @@ pub struct FieldChange {
 
 /// An operation of a JSON Patch (RFC 6902).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Operation {
+pub(crate) struct Operation {
     pub op: &'static str,
     pub path: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -34,7 +34,7 @@ pub struct Operation {
 impl FieldChange {
     /// Returns the JSON Patch operations that apply this change to `object`. New entries are
     /// appended to an existing list instead of replacing it.
-    pub fn patch(&self, object: &Value) -> Vec<Operation> {
+    pub(crate) fn patch(&self, object: &Value) -> Vec<Operation> {
         let mut object = object.clone();
         let mut operations = Vec::new();
         for (field, value) in &self.values {

@@ -13,7 +13,7 @@ use crate::placement::{ClusterStanding, FailureDomains};
 
 /// A condition on the findings that makes `quorate audit` exit with a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub(crate) enum Gate {
+pub enum Gate {
     /// A single failure would stop a database that is built to lose a member, now or when all its
     /// members are healthy.
     Risk,

@@ -25,7 +25,6 @@ mod pinned;
 mod placed;
 mod promoters;
 mod racks;
-mod relocations;
 mod remedies;
 mod remedy;
 mod report;
@@ -48,42 +47,34 @@ use std::collections::BTreeSet;
 
 pub use accepted::Acceptances;
 pub(crate) use autoscaled::unprepared_for_autoscaler;
-pub use basis::Basis;
 pub(crate) use charts::is_of_helm;
-pub use field_change::{FieldChange, Operation};
+pub(crate) use field_change::{FieldChange, Operation};
 pub(crate) use gates::{Gate, add_fragile};
 pub(crate) use incomplete::without_primary;
-pub use losses::{Loss, LossError};
-pub(crate) use losses::{if_lost, lost_hosts};
+pub use losses::Loss;
+pub(crate) use losses::{LossError, if_lost, lost_hosts};
 pub(crate) use new_volumes::helpful_volume;
-pub use new_volumes::{data_loss, missing_volume};
 pub(crate) use obstacle::Obstacle;
-pub use pending::PendingMember;
-pub use placed::{StoppingLevel, degraded};
-pub use relocations::{Hold, Relocations, Steps};
+pub(crate) use pending::PendingMember;
+pub(crate) use placed::degraded;
 pub(crate) use remedies::{Remedies, has_leader};
-pub(crate) use report::Accepted;
-pub use report::{
-    AuditReport, ClusterLevel, DomainReport, Finding, FindingKind, GroupReport, IfLost,
-    LevelReport, LostGroup, PairReport, PrimariesReport, Remedy, Severity, Spread, Summary,
+pub(crate) use report::{
+    Accepted, ClusterLevel, DomainReport, FindingKind, GroupReport, IfLost, LostGroup, PairReport,
+    PrimariesReport, Severity, Summary,
 };
-pub use unknown::Unknown;
-pub use what_if::drain;
-pub(crate) use what_if::drain_with;
+pub use report::{AuditReport, Finding, Remedy};
+pub(crate) use unknown::Unknown;
+pub(crate) use what_if::drain;
 
 use self::findings::Findings;
 use super::drain::Drains;
 use super::drain::budgets::BudgetIndex;
-pub use super::drain::{Drain, DrainReport, DrainStep, DrainedNode, MemberWait};
-pub use super::gist::Gist;
 use super::replay::Replay;
 use super::verdict::unknown_databases;
 use super::words;
-pub use super::words::{Names, level as level_word};
 use crate::api::{Pod, PodDisruptionBudget};
 use crate::framework::Framework;
 use crate::groups::Preset;
-pub use crate::moves::with_warning;
 use crate::placement::{
     ClusterStanding, FailureDomains, GroupStanding, MapHealth, Topology, TopologyMemo,
 };
@@ -217,7 +208,7 @@ fn keep_selected(findings: &mut Vec<Finding>, selected: &[GroupReport]) {
 /// Returns the findings about the placement and health of these groups. Unlike [`audit`], it leaves
 /// out the findings about the whole cluster, PodDisruptionBudgets, drains and the guarantees of
 /// manifests.
-pub fn findings_about(
+pub(crate) fn findings_about(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,
     groups: &[GroupStanding<'_>],

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use crate::analysis::replay::Replay;
 use crate::model::any_of;
 use crate::snapshot::volumes::ClaimInfo;
-use crate::snapshot::{Member, NodeIndex, NodeSet, PodInfo, View};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
 /// The most nodes that the advice to create a PersistentVolume names.
 const NODES_NAMED_MAX: usize = 3;
 
 /// Returns the advice to create a PersistentVolume if the pod has claims whose StorageClass does
 /// not provision volumes, and none of these nodes reaches a free volume for each of them.
-pub fn missing_volume(view: &View<'_>, pod: &PodInfo, nodes: &NodeSet) -> Option<String> {
+pub(crate) fn missing_volume(view: &View<'_>, pod: &PodInfo, nodes: &NodeSet) -> Option<String> {
     let volumes = view.volumes();
     let claims = || volumes.shown().claims_of(pod).flatten();
     let is_by_hand = |claim: &&ClaimInfo| {
@@ -52,27 +52,4 @@ pub(crate) fn helpful_volume(
     let feasible = replay.feasible(&without_claims, view).into_iter();
     let open: NodeSet = feasible.filter(|node| wanted.contains(*node)).collect();
     missing_volume(view, pod, &open).filter(|_| !open.is_empty())
-}
-
-/// Returns a warning that deleting the pod's claims destroys its data. Returns None if all claims
-/// are unbound or their volumes are retained. `other` is the database's only other member, if there
-/// is just one.
-pub fn data_loss(view: &View<'_>, pod: &PodInfo, other: Option<&Member>) -> Option<String> {
-    let volumes = view.volumes().shown();
-    // If the claim or its volume is missing from the input, assume that deleting it destroys data.
-    let has_data = |claim: Option<&ClaimInfo>| {
-        let volume = claim.map(|claim| volumes.volume(&claim.volume));
-        let is_unbound = claim.is_some_and(|claim| claim.volume.is_empty());
-        !is_unbound && volume.flatten().is_none_or(|volume| !volume.is_retained)
-    };
-    let others = match other {
-        Some(other) => format!("{} has", other.pod.key.name),
-        None => "the other members have".to_owned(),
-    };
-    volumes.claims_of(pod).any(has_data).then(|| {
-        format!(
-            "This deletes the data of {} for good. Do it only if {others} a complete copy",
-            pod.key.name
-        )
-    })
 }

@@ -15,7 +15,7 @@ use crate::snapshot::{Member, NodeSet, PodInfo, View};
 use crate::steps::Step;
 
 /// A pending member of a database that has other members on nodes, from which it can copy the data.
-pub struct PendingMember<'a> {
+pub(crate) struct PendingMember<'a> {
     view: &'a View<'a>,
     remedies: Remedies<'a>,
     group: GroupStanding<'a>,
@@ -25,24 +25,13 @@ pub struct PendingMember<'a> {
 impl<'a> PendingMember<'a> {
     /// Looks up the database of a pending pod. Returns None unless the pod is a voting member, and
     /// other members of its database have nodes.
-    pub fn of(view: &'a View<'a>, presets: &'a [Preset], pod: &PodInfo) -> Option<Self> {
+    pub(crate) fn of(view: &'a View<'a>, presets: &'a [Preset], pod: &PodInfo) -> Option<Self> {
         let membership = view.memberships(pod).into_iter().find(|one| one.voter)?;
         let domains = FailureDomains::of(view, &Topology::default());
         let group = GroupStanding::of(view, &domains, &membership.key)?;
         let member = group.stand_in_for(view, &Arc::new(pod.clone()))?;
         let remedies = Remedies::new(presets, &[], view.snapshot());
         Some(Self { view, remedies, group, member })
-    }
-
-    /// Returns the steps that give the member a new volume. If replacing its volume is not allowed,
-    /// returns advice on that obstacle instead. Unlike `replacement`, this method does not check
-    /// which node the member then gets.
-    pub fn replace(&self) -> Remedy {
-        let procedure = self.procedure();
-        match &procedure.grant {
-            Some(Err(blocker)) => blocker.remedy().into(),
-            _ => procedure.advice().into(),
-        }
     }
 
     /// Returns the steps that give the member a new volume. Fails if that is unsafe or would not
@@ -98,7 +87,7 @@ impl<'a> PendingMember<'a> {
     /// Returns the advice to shrink the database to the members that have nodes. The advice is
     /// empty unless the operator can resize the database safely, shrinking removes none of these
     /// members, and they can still tolerate the loss of one.
-    pub fn run_only_placed(&self) -> Remedy {
+    pub(crate) fn run_only_placed(&self) -> Remedy {
         let group = &self.group;
         let placed = group.placed;
         // A StatefulSet that shrinks removes its highest ordinals, even if a lower one is the

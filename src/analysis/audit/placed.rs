@@ -11,7 +11,7 @@ use crate::steps::{Command, sentence};
 
 /// A level, such as zones, at which the failure of a member's domain would stop its database.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StoppingLevel {
+pub(crate) struct StoppingLevel {
     /// The node label that defines the level, such as `topology.kubernetes.io/zone`.
     pub level: Str,
     /// A sentence that names the group, the domain whose failure stops it, and the remedy.
@@ -20,7 +20,7 @@ pub struct StoppingLevel {
 
 /// Returns the levels at which a placed pod is unsafe: its domain there has more members of one of
 /// its groups than that group can lose.
-pub fn degraded(
+pub(crate) fn degraded(
     view: &View<'_>,
     domains: &FailureDomains,
     presets: &[Preset],

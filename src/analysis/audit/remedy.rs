@@ -30,14 +30,6 @@ pub struct Remedy {
 }
 
 impl Remedy {
-    /// Returns the text of each step, with the index in `commands` at which the step's commands
-    /// end.
-    pub fn steps(&self) -> impl Iterator<Item = (&str, usize)> {
-        let whole = Some(self.text.as_str()).filter(|_| self.steps.is_empty());
-        let ends = self.starts.iter().copied().chain(std::iter::repeat(self.commands.len()));
-        self.steps.iter().map(|step| step.text.as_str()).chain(whole).zip(ends)
-    }
-
     /// Adds whole sentences to the first step.
     pub(super) fn adding(
         mut self,

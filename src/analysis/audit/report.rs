@@ -12,7 +12,8 @@ use crate::analysis::drain::Drain;
 use crate::analysis::gist::Gist;
 use crate::analysis::present::Present;
 use crate::analysis::words::Names;
-use crate::groups::{Mode, Outage, Primary, Rule, Source};
+use crate::api::Mode;
+use crate::groups::{Outage, Primary, Rule, Source};
 use crate::model::{Place, Str};
 use crate::placement::risk::{Risk, together};
 use crate::placement::{
@@ -427,11 +428,6 @@ impl AuditReport {
         let checks = self.groups.iter_mut().filter_map(|group| group.basis.check.as_mut());
         checks.for_each(|check| check.connect(flags));
         self.findings.iter_mut().chain(accepted).for_each(|finding| finding.remedy.connect(flags));
-    }
-
-    /// Whether any finding says that the failure of one domain costs a group its quorum.
-    pub fn is_any_lost_by_one_domain(&self) -> bool {
-        self.findings.iter().any(|finding| finding.takes_quorum)
     }
 }
 

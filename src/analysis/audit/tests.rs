@@ -1,5 +1,6 @@
 //! Tests of the audit's findings on small clusters.
 
+use super::report::LevelReport;
 use super::*;
 use crate::api::{self, Objects};
 use crate::config::{Base, Profile, SchedulerConfiguration, resolve};
@@ -115,10 +116,14 @@ fn level<'a>(report: &'a AuditReport, key: &str) -> &'a LevelReport {
     report.groups[0].levels.iter().find(|level| &*level.key == key).unwrap()
 }
 
+fn is_any_stopped(report: &AuditReport) -> bool {
+    report.findings.iter().any(|finding| finding.takes_quorum)
+}
+
 #[test]
 fn a_group_that_is_spread_over_three_zones_hangs_on_no_domain() {
     let report = report(&cluster(six_nodes(), ledger(&["a1", "b1", "c1"])));
-    assert!(!report.is_any_lost_by_one_domain(), "{:#?}", report.findings);
+    assert!(!is_any_stopped(&report), "{:#?}", report.findings);
     let group = &report.groups[0];
     assert_eq!((group.size, group.placed, group.can_lose, group.rule), (3, 3, 1, "majority"));
     assert_eq!(group.preset.as_deref(), Some("ledger-operator"));
@@ -135,7 +140,7 @@ fn two_voters_on_one_host_are_critical_and_the_remedy_speaks_of_the_custom_resou
     assert_eq!((*severity, domains.join(" ")), (Severity::Critical, "b1 b/r1 b".to_owned()));
     assert_eq!(remedy.field.as_deref(), Some("spec.topologySpreadConstraints"));
     assert_eq!(remedy.resource.as_deref(), Some("Ledger books"));
-    assert!(report.is_any_lost_by_one_domain());
+    assert!(is_any_stopped(&report));
     assert_eq!(level(&report, ZONE).lost_by, ["b"]);
 }
 
@@ -155,7 +160,7 @@ fn what_no_placement_could_fix_is_as_bad_and_lists_the_sizes_that_would_do() {
     let found = told(&report, FindingKind::Infeasible);
     assert_eq!((found.len(), found[0].severity), (1, Severity::High));
     assert!(found[0].remedy.change.is_none() && found[0].domains == ["b"]);
-    assert!(report.is_any_lost_by_one_domain());
+    assert!(is_any_stopped(&report));
     // Four members cannot be spread safely over three zones, but three or five members can.
     let report = self::report(&cluster(six_nodes(), ledger(&["a1", "b1", "c1", "c2"])));
     let found = told(&report, FindingKind::Infeasible);
@@ -182,7 +187,7 @@ fn members_that_are_missing_count_as_lost() {
         let found = told(&report, FindingKind::MembersMissing);
         assert_eq!(found[0].severity, severity);
         assert_eq!(report.groups[0].can_lose, can_lose);
-        assert_eq!(report.is_any_lost_by_one_domain(), takes_quorum);
+        assert_eq!(is_any_stopped(&report), takes_quorum);
         assert_eq!(report.groups[0].size_source, crate::snapshot::SizeSource::StatefulSet);
     };
     let nodes = ["a1", "a2", "b1", "b2"];
@@ -292,7 +297,7 @@ fn redundant_feeds_kill_together_only_and_a_switch_kills_alone() {
     assert_eq!(report.groups[0].lost_by_declared, ["switch"]);
     let found = told(&report, FindingKind::QuorumInDeclaredDomain);
     assert!(found[0].severity == Severity::High && found[0].domains == ["switch"]);
-    assert!(report.is_any_lost_by_one_domain());
+    assert!(is_any_stopped(&report));
 }
 
 #[test]
@@ -335,7 +340,7 @@ fn a_stateful_set_that_no_preset_knows_is_a_guess_and_says_so() {
     let group = &report.groups[0];
     assert!(group.rule_is_guess && group.preset.is_none());
     let Finding { domains, remedy, .. } = told(&report, FindingKind::Incomplete)[0];
-    assert!(!domains.is_empty() && !report.is_any_lost_by_one_domain());
+    assert!(!domains.is_empty() && !is_any_stopped(&report));
     assert_eq!(remedy.resource.as_deref(), Some("StatefulSet x"));
 }
 

@@ -13,22 +13,17 @@ use crate::analysis::replay::Replay;
 use crate::analysis::verdict::{LEFT_OUT, unknown_databases};
 use crate::analysis::words::NAMED_MAX;
 use crate::framework::Framework;
-use crate::model::Str;
-use crate::model::all_of;
+use crate::model::{Str, all_of};
 use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
 use crate::plugins::reaching_claims_of;
 use crate::safety::has_host_path;
 use crate::snapshot::{NodeIndex, Snapshot, View};
 
 /// Simulates the drain of these nodes. Fails if a name is not that of a node in the cluster.
-pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport, LossError> {
-    drain_with(question, None, nodes, None)
-}
-
-/// Like [`drain`], with two options. `quorate` replaces Quorate's default profile. `copy` is a
-/// second snapshot of the cluster, which speeds up a drain of many nodes. With it, only one order
-/// of evictions is simulated.
-pub(crate) fn drain_with(
+///
+/// `quorate` replaces Quorate's default profile. `copy` is a second snapshot of the cluster, which
+/// speeds up a drain of many nodes. With it, only one order of evictions is simulated.
+pub(crate) fn drain(
     question: &AuditQuestion<'_>,
     quorate: Option<&Framework>,
     names: &[Str],

@@ -11,11 +11,11 @@ use crate::model::Str;
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot, View};
 
 /// A plugin's name, status code and reasons. The reasons are a set, because their order is random.
-pub type Verdict = (Str, Code, BTreeSet<Str>);
+pub(crate) type Verdict = (Str, Code, BTreeSet<Str>);
 
 /// The result of each scheduling stage for one pod. Nodes are given by their index in the case.
 #[derive(Debug, Default)]
-pub struct ComparedDecision {
+pub(crate) struct ComparedDecision {
     pre_enqueue: Option<Verdict>,
     pre_filter: Option<Verdict>,
     narrowed: Option<BTreeSet<Str>>,
@@ -57,7 +57,7 @@ const FILTER_ORDER: [&str; 14] = [
 
 impl ComparedDecision {
     /// Converts kube-scheduler's recorded decision into the common form.
-    pub fn recorded(expect: &Expect) -> Self {
+    pub(crate) fn recorded(expect: &Expect) -> Self {
         let mut answer = Self {
             pre_enqueue: expect.pre_enqueue.as_ref().map(rejection),
             pre_filter: expect.pre_filter.as_ref().map(rejection),
@@ -85,7 +85,7 @@ impl ComparedDecision {
     }
 
     /// Schedules the pod with Quorate, and returns the decision in the common form.
-    pub fn ours(framework: &Framework, pod: &PodInfo, snapshot: &Snapshot) -> Self {
+    pub(crate) fn ours(framework: &Framework, pod: &PodInfo, snapshot: &Snapshot) -> Self {
         let mut answer = Self::default();
         if let Some((plugin, status)) = framework.pre_enqueue(pod) {
             answer.pre_enqueue = Some(verdict(&plugin, &status));
@@ -96,7 +96,7 @@ impl ComparedDecision {
     }
 
     /// Returns a line of text for each difference from the recorded decision.
-    pub fn differences(&self, recorded: &Self) -> Vec<String> {
+    pub(crate) fn differences(&self, recorded: &Self) -> Vec<String> {
         let mut found = Differences(Vec::new());
         found.compare("preEnqueue", &self.pre_enqueue, &recorded.pre_enqueue);
         found.compare("preFilter", &self.pre_filter, &recorded.pre_filter);

@@ -17,11 +17,11 @@ use crate::model::Str;
 use crate::snapshot::Snapshot;
 
 /// A status code, its reasons, and the indexes of the nodes that a filter has refused with them.
-pub type RefusedNodes = (Code, BTreeSet<Str>, Vec<usize>);
+pub(crate) type RefusedNodes = (Code, BTreeSet<Str>, Vec<usize>);
 
 /// A cluster and some pending pods. Each pod is scheduled as if the other ones did not exist.
 #[derive(Debug, Deserialize)]
-pub struct Case {
+pub(crate) struct Case {
     pub id: Str,
     pub topic: Str,
     pub objects: Objects,
@@ -34,13 +34,13 @@ macro_rules! define_objects {
         /// The objects of the cluster. Kinds that Quorate does not watch are ignored.
         #[derive(Debug, Default, Deserialize)]
         #[serde(rename_all = "camelCase", default)]
-        pub struct Objects {
+        pub(crate) struct Objects {
             $($list: Vec<api::$kind>,)+
         }
 
         impl Objects {
             /// Builds the cluster. Nodes are added in order, so they keep their recorded indexes.
-            pub fn snapshot(&self) -> Snapshot {
+            pub(crate) fn snapshot(&self) -> Snapshot {
                 let mut snapshot = Snapshot::default();
                 $(for object in &self.$list {
                     snapshot.apply(Change::upsert(object.clone()).into());
@@ -55,7 +55,7 @@ with_kinds!(define_objects);
 
 /// A pod with the recorded decision.
 #[derive(Debug, Deserialize)]
-pub struct Pending {
+pub(crate) struct Pending {
     pub pod: api::Pod,
     pub expect: Expect,
 }
@@ -63,7 +63,7 @@ pub struct Pending {
 /// What kube-scheduler has decided for one pod at each stage. Quorate is expected to agree.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-pub struct Expect {
+pub(crate) struct Expect {
     /// Why the pod was kept out of the queue, for example by a scheduling gate.
     pub pre_enqueue: Option<RecordedRejection>,
     /// Why the pod was rejected before any node was checked.
@@ -98,7 +98,7 @@ pub struct Expect {
 /// What preemption answers for a pod that fits on no node.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct PostFilter {
+pub(crate) struct PostFilter {
     pub code: Code,
     /// The status message. None if it depends on kube-scheduler's random choices.
     pub message: Option<String>,
@@ -114,7 +114,7 @@ pub struct PostFilter {
 /// A node on which preemption makes room.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct RecordedCandidate {
+pub(crate) struct RecordedCandidate {
     pub node: usize,
     /// The pods to evict, each with its namespace and name.
     pub victims: BTreeSet<Str>,
@@ -124,7 +124,7 @@ pub struct RecordedCandidate {
 
 /// A rejection of the pod itself, which holds for all nodes.
 #[derive(Debug, Deserialize)]
-pub struct RecordedRejection {
+pub(crate) struct RecordedRejection {
     /// The name of the plugin that rejects the pod. Empty if no single plugin does, but several do
     /// in combination.
     #[serde(default)]
@@ -136,7 +136,7 @@ pub struct RecordedRejection {
 
 /// The scores of one plugin over the feasible nodes.
 #[derive(Debug, Deserialize)]
-pub struct Scores {
+pub(crate) struct Scores {
     pub raw: Column,
     /// The scores after normalization. None if they equal `raw`.
     pub normalized: Option<Column>,
@@ -145,13 +145,13 @@ pub struct Scores {
 /// A score for each feasible node. If all are equal, the file has the number only once.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
-pub enum Column {
+pub(crate) enum Column {
     Same(i64),
     Each(Vec<i64>),
 }
 
 impl Column {
-    pub fn expand(&self, node_count: usize) -> Vec<i64> {
+    pub(crate) fn expand(&self, node_count: usize) -> Vec<i64> {
         match self {
             Self::Same(score) => vec![*score; node_count],
             Self::Each(scores) => scores.clone(),

@@ -17,7 +17,7 @@ use crate::model::{
 };
 
 /// The topics that [`check`] knows.
-pub const TOPICS: [&str; 6] = [
+pub(crate) const TOPICS: [&str; 6] = [
     "quantities",
     "quantity_pairs",
     "label_selectors",
@@ -28,7 +28,7 @@ pub const TOPICS: [&str; 6] = [
 
 /// Runs the function of `topic` on the input in a recorded line. Fails with a description if the
 /// result differs from the recorded one.
-pub fn check(topic: &str, line: &Value) -> Result<(), String> {
+pub(crate) fn check(topic: &str, line: &Value) -> Result<(), String> {
     match topic {
         "quantities" => quantity(line),
         "quantity_pairs" => quantity_pair(line),

@@ -2,7 +2,7 @@
 
 mod answer;
 mod case;
-pub mod functions;
+pub(crate) mod functions;
 mod preemption;
 mod report;
 #[cfg(test)]
@@ -12,9 +12,8 @@ use serde_json::Value;
 
 use self::answer::ComparedDecision;
 use self::case::{Case, Pending};
-pub use self::report::{
-    ConformanceReport, Counts, DIFFERENCES_MAX, Difference, NotCompared, SCHEMA, SkippedBecause,
-};
+pub use self::report::ConformanceReport;
+pub(crate) use self::report::Difference;
 use crate::api::decode::from_json;
 use crate::framework::{Framework, Unsupported, unsupported};
 use crate::model::Str;

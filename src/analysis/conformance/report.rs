@@ -8,10 +8,10 @@ use serde::Serialize;
 use crate::model::Str;
 
 /// The name and version of the report's form (`tests/conformance/README.md`).
-pub const SCHEMA: &str = "quorate.dev/conformance/v1";
+pub(crate) const SCHEMA: &str = "quorate.dev/conformance/v1";
 
 /// The most differences that a report describes for each topic. Further ones are only counted.
-pub const DIFFERENCES_MAX: usize = 20;
+pub(crate) const DIFFERENCES_MAX: usize = 20;
 
 /// The result of comparing Quorate's decisions with the recorded decisions of kube-scheduler.
 #[derive(Clone, Debug, Serialize)]
@@ -88,7 +88,7 @@ impl Default for ConformanceReport {
 impl ConformanceReport {
     /// Adds the counts and differences of `other` to this report. Its differences are listed after
     /// the existing ones.
-    pub fn merge(&mut self, other: Self) {
+    pub(crate) fn merge(&mut self, other: Self) {
         self.compared += other.compared;
         self.mismatches += other.mismatches;
         self.skipped += other.skipped;

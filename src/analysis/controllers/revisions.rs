@@ -1,8 +1,8 @@
 //! The revisions of the template of a StatefulSet.
 
+use crate::api::creation::REVISION;
 use crate::api::{Pod, PodSpec};
 use crate::model::Str;
-use crate::snapshot::REVISION;
 #[cfg(feature = "kubernetes")]
 use crate::snapshot::Snapshot;
 

@@ -18,7 +18,7 @@ pub(crate) use self::always_blocked::always_blocks;
 use self::budgets::BudgetIndex;
 pub(crate) use self::course::{Course, Held, NO_CONTROLLER, Outcome, Variation};
 use self::longhorn::LonghornCopies;
-pub use self::report::{Drain, DrainReport, DrainStep, DrainedNode, MemberWait};
+pub(crate) use self::report::{Drain, DrainReport, DrainStep, DrainedNode};
 pub(crate) use self::stops::Dependents;
 use super::forecast::Scheduling;
 use crate::api::Pod;

@@ -12,7 +12,7 @@ use crate::steps::Step;
 /// The result of a simulated drain. `nodes` is in the order in which the nodes are drained.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct DrainReport {
+pub(crate) struct DrainReport {
     pub nodes: Vec<DrainedNode>,
     pub(crate) now: Present,
     /// The entries of `may_stop` that are there only because they are not judged.
@@ -80,7 +80,7 @@ pub struct DrainReport {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct DrainedNode {
+pub(crate) struct DrainedNode {
     pub node: Str,
     pub steps: Vec<DrainStep>,
     /// The reasons why this node cannot be drained. Empty if no eviction is blocked.
@@ -92,7 +92,7 @@ pub struct DrainedNode {
 /// Pods that leave at the same time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct DrainStep {
+pub(crate) struct DrainStep {
     /// The members of databases that leave in this step, as `namespace/name`.
     pub members: Vec<String>,
     pub other_pods: usize,
@@ -116,7 +116,7 @@ pub struct Drain {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
-pub struct MemberWait {
+pub(crate) struct MemberWait {
     pub pod: String,
     pub seconds: u64,
 }

@@ -42,17 +42,18 @@ use serde::Serialize;
 pub(crate) use self::down::down_reason;
 pub(crate) use self::exposure::Exposure;
 pub(crate) use self::missing_pods::{MissingPods, describe_asker};
-pub(crate) use self::new_node::{ClusterCopy, renamed};
+pub use self::new_node::ClusterCopy;
+pub(crate) use self::new_node::renamed;
 pub(crate) use self::ranking::Avoided;
 use self::ranking::Ranking;
 pub(crate) use self::spread::SpreadCount;
 pub(crate) use self::stale::StaleReplica;
 pub(crate) use self::stopped::{StoppedDatabase, added_in_outage};
-pub use self::suggestion::SuggestedChange;
+pub(crate) use self::suggestion::SuggestedChange;
 pub(crate) use self::taken::TakenDomains;
-pub use self::uncreated::refusal;
+pub(crate) use self::uncreated::refusal;
 use self::verdicts::{StageVerdict, sole, verdicts};
-pub use self::zones::Zone;
+pub(crate) use self::zones::Zone;
 use crate::analysis::audit::Finding;
 use crate::analysis::replay::Replay;
 use crate::api::{self, Objects};
@@ -220,13 +221,9 @@ impl Attempt {
     }
 }
 
-/// Explains where the pod fits and why, by running every plugin on every node.
-pub fn explain(question: &ExplainQuestion<'_>) -> Result<Explanation, CycleError> {
-    explain_with_copy(question, &ClusterCopy::default())
-}
-
-/// Like [`explain`], but reuses `copy`, so that the cluster is copied only once for several pods.
-pub(crate) fn explain_with_copy(
+/// Explains where the pod fits and why, by running every plugin on every node. With one `copy`
+/// for several pods, the cluster is copied only once.
+pub fn explain(
     question: &ExplainQuestion<'_>,
     copy: &ClusterCopy,
 ) -> Result<Explanation, CycleError> {

@@ -19,7 +19,7 @@ const NAME: &str = "(new node)";
 /// A copy of the cluster for trying new nodes. It is built on first use, and the explanations of
 /// all pods in a cluster can share it.
 #[derive(Default)]
-pub(crate) struct ClusterCopy(RefCell<Option<Snapshot>>);
+pub struct ClusterCopy(RefCell<Option<Snapshot>>);
 
 impl ClusterCopy {
     /// Whether the pod would fit on a new node that `plugin` advises adding. The trial uses a copy

@@ -36,7 +36,7 @@ fn explain_in(snapshot: &Snapshot, pod: &api::Pod) -> Explanation {
         presets: &[],
         objects: &Objects::default(),
     };
-    explain(&question).unwrap()
+    explain(&question, &ClusterCopy::default()).unwrap()
 }
 
 /// Returns the text of each suggested change, with the number of nodes that the pod then fits on.

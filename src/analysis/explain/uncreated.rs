@@ -24,7 +24,7 @@ const PRIORITY: i32 = 1_000_000;
 
 /// Returns the API server's error from the newest `FailedCreate` event of the pod's controller, or
 /// None if there is no such event.
-pub fn refusal<'a>(events: &'a [Event], pod: &Pod) -> Option<&'a str> {
+pub(crate) fn refusal<'a>(events: &'a [Event], pod: &Pod) -> Option<&'a str> {
     let owner = pod.metadata.controller()?;
     let is_about = |event: &&Event| {
         let object = &event.involved_object;

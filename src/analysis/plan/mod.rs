@@ -9,10 +9,10 @@ mod running;
 mod tests;
 mod trial;
 
-pub use self::report::{AtRisk, Failures, Move, Plan, Remaining};
+pub(crate) use self::report::{Move, Plan};
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::running::{Objection, RunningMove, may_finish};
-pub use crate::moves::Schedulers;
+use crate::moves::{self, Remainder, RoleChange, Schedulers};
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,6 @@ use crate::analysis::replay::Replay;
 use crate::analysis::roles;
 use crate::api;
 use crate::groups::Preset;
-use crate::moves::{self, Remainder, RoleChange};
 use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, Topology};
 use crate::snapshot::{Snapshot, View};
 
@@ -45,7 +44,7 @@ pub struct PlanQuestion<'a> {
 
 /// One action of a plan: a member moves, members change roles, or an interrupted move is finished.
 #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
-pub(crate) enum Planned {
+pub enum Planned {
     Departure(Box<moves::Move>),
     Roles(Box<RoleChange>),
     Remainder(Remainder),
@@ -62,17 +61,13 @@ impl Planned {
     }
 }
 
-/// Plans the moves. `copy` must be a second snapshot of the same cluster. The moves are applied to
-/// it, so afterwards it shows the cluster after the plan.
-pub fn plan(question: &PlanQuestion<'_>, copy: &mut Snapshot) -> Plan {
-    plan_and_moves(question, copy, false).0
-}
-
-/// Like [`plan`], but also returns the action behind each move. Interrupted moves come first, then
-/// changes of roles, then rebuilds, and then ordinary moves for the databases that get none of
-/// these. With `spreads_primaries`, databases that get no other action may get a switchover that
-/// spreads the primaries more evenly.
-pub(crate) fn plan_and_moves(
+/// Plans the moves, and returns the action behind each. `copy` must be a second snapshot of the
+/// same cluster. Afterwards, it shows the cluster after the plan.
+///
+/// Interrupted moves come first, then changes of roles, then rebuilds, and then ordinary moves for
+/// the databases that get none of these. With `spreads_primaries`, databases that get no other
+/// action may get a switchover that spreads the primaries more evenly.
+pub fn plan(
     question: &PlanQuestion<'_>,
     copy: &mut Snapshot,
     spreads_primaries: bool,

@@ -52,7 +52,7 @@ fn plan_with(objects: &Objects, declaration: &str) -> Plan {
         pods: &objects.pods,
         namespace: None,
     };
-    plan(&question, &mut snapshot(objects))
+    plan(&question, &mut snapshot(objects), false).0
 }
 
 fn plan_for(objects: &Objects) -> Plan {

@@ -32,7 +32,7 @@ fn found_in(objects: &Objects, now: &str) -> Vec<String> {
 
     let mut problems = Problems::new(&view, now.parse().unwrap());
     let visit = |group: &GroupStanding<'_>, stops: &Stops<'_>| problems.add(&view, group, stops);
-    Survey::default().step_and_visit(&view, &domains, 1_000, visit).unwrap();
+    Survey::default().step(&view, &domains, 1_000, visit).unwrap();
     let describe = |(it, standing): (Problem, Standing)| {
         let level = it.level.rsplit('/').next().unwrap().to_owned();
         let accepted = if standing.is_accepted { "accepted" } else { "" };

@@ -8,7 +8,8 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use self::shards::{Layout, Place};
-use crate::groups::{GroupKey, Primaries};
+use crate::api::Primaries;
+use crate::groups::GroupKey;
 use crate::moves::{RoleChange, Seated};
 use crate::placement::{FailureDomains, GroupStanding, Rating, Stops, ZONE};
 use crate::safety::exchangeable;

@@ -32,7 +32,7 @@ pub(super) struct Layout {
 type Roles = Vec<(usize, bool)>;
 
 impl Layout {
-    pub fn new(places: Vec<Place>) -> Self {
+    pub(crate) fn new(places: Vec<Place>) -> Self {
         let roles = places.iter().map(|place| (place.shard, place.is_master)).collect();
         Self { domains: places.into_iter().map(|place| place.domains).collect(), roles }
     }
@@ -41,7 +41,7 @@ impl Layout {
     /// first, because only they can separate a master from its replicas. Switchovers follow. The
     /// list ends with the last exchange that lowers the number of domains whose failure stops the
     /// cluster.
-    pub fn exchanges(mut self) -> Vec<Exchange> {
+    pub(crate) fn exchanges(mut self) -> Vec<Exchange> {
         let mut stops = self.cost(&self.roles).0;
         let mut exchanges = Vec::new();
         let mut useful = 0;

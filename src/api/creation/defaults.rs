@@ -9,8 +9,9 @@ use crate::api::admission::AdmissionRule;
 use crate::api::claim::BETA_CLASS;
 use crate::api::pod::{PodAffinity, PodAffinityTerm};
 use crate::api::{self, Container, Objects, PriorityClass, StorageClass};
-use crate::model::{LabelSelector, LabelSelectorRequirement};
-use crate::model::{Labels, NO_EXECUTE, Quantity, Str, Toleration};
+use crate::model::{
+    LabelSelector, LabelSelectorRequirement, Labels, NO_EXECUTE, Quantity, Str, Toleration,
+};
 
 /// The priority classes that every cluster has.
 const SYSTEM_CLASSES: [(&str, i32); 2] =
@@ -21,7 +22,7 @@ const DOWN_TAINTS: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes
 const DOWN_TOLERATED_SECONDS: i64 = 300;
 
 /// Gives a claim without a class the default one.
-pub fn admit_claim(claim: &mut api::PersistentVolumeClaim, classes: &[StorageClass]) {
+pub(crate) fn admit_claim(claim: &mut api::PersistentVolumeClaim, classes: &[StorageClass]) {
     if claim.status.phase.is_empty() {
         claim.status.phase = "Pending".into();
     }

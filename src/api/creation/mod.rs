@@ -5,9 +5,9 @@
 
 mod defaults;
 
-pub use self::defaults::{admit, admit_claim};
+pub use self::defaults::admit;
 pub(crate) use self::defaults::{
-    admit_new, container_defaults, default_class, takes_default_class,
+    admit_claim, admit_new, container_defaults, default_class, takes_default_class,
 };
 use crate::api::claim::{ClaimTemplate, PersistentVolumeClaimStatus};
 use crate::api::{self, Object, ObjectMeta, OwnerReference, PodTemplate};
@@ -72,7 +72,7 @@ pub(crate) fn add_labels(meta: &mut ObjectMeta, labels: &[(&str, String)]) {
 }
 
 /// The claims of a StatefulSet for one of its pods.
-pub fn claims_of_set<'a>(
+pub(crate) fn claims_of_set<'a>(
     set: &'a api::StatefulSet,
     pod: &'a PodKey,
 ) -> impl Iterator<Item = api::PersistentVolumeClaim> + 'a {
@@ -80,7 +80,7 @@ pub fn claims_of_set<'a>(
 }
 
 /// The claims of a pod's ephemeral volumes. They are deleted with the pod.
-pub fn ephemeral_claims(pod: &api::Pod) -> Vec<api::PersistentVolumeClaim> {
+pub(crate) fn ephemeral_claims(pod: &api::Pod) -> Vec<api::PersistentVolumeClaim> {
     let owner = OwnerReference {
         api_version: "v1".into(),
         kind: api::Pod::KIND.into(),

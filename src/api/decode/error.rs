@@ -53,7 +53,7 @@ pub struct ObjectName {
 /// An error in a field, relative to the text that contains it.
 #[derive(Debug, Error)]
 #[error("{}{problem}", field_prefix(&None, .path))]
-pub struct FieldProblem {
+pub(crate) struct FieldProblem {
     pub path: String,
     pub problem: String,
 }

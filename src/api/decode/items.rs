@@ -14,7 +14,7 @@ const ITEMS: &str = "items";
 
 /// A list without its items.
 #[derive(Clone, Debug)]
-pub struct ItemList {
+pub(crate) struct ItemList {
     /// The text before the first item.
     before: String,
     /// The default group and kind of the items, if the list has them before its items.
@@ -26,11 +26,11 @@ pub struct ItemList {
 /// In an indented text, it occurs nowhere else. In other texts it may, and then a part that ends
 /// there does not consist of complete items, which [`ItemList::part`] notices.
 #[derive(Clone, Debug)]
-pub struct Seam(String);
+pub(crate) struct Seam(String);
 
 /// Some items of a list.
 #[derive(Debug, Default)]
-pub struct ListPart {
+pub(crate) struct ListPart {
     objects: Objects,
     /// The number of items, including those of unknown kinds.
     items: usize,
@@ -44,7 +44,7 @@ pub(super) fn only_list(text: &str) -> Option<Objects> {
 
 impl ItemList {
     /// A list with this beginning, and the text after its opening bracket.
-    pub fn begin(text: &str) -> Option<(Self, &str)> {
+    pub(crate) fn begin(text: &str) -> Option<(Self, &str)> {
         let (_, after) = text.split_once(&format!("{ITEMS:?}"))?;
         let after = after_space(after).strip_prefix(':')?;
         let after = after_space(after).strip_prefix('[')?;
@@ -61,13 +61,13 @@ impl ItemList {
     }
 
     /// Decodes items with a comma after each one.
-    pub fn part(&self, text: &str) -> Option<ListPart> {
+    pub(crate) fn part(&self, text: &str) -> Option<ListPart> {
         let (part, after) = self.read(text)?;
         after.is_none().then_some(part)
     }
 
     /// Decodes the last items, and the text after them.
-    pub fn last_part(&self, text: &str) -> Option<ListPart> {
+    pub(crate) fn last_part(&self, text: &str) -> Option<ListPart> {
         let (mut part, after) = self.read(text)?;
         // Without its items, the document must still be a list.
         let rest = format!("{}{}", self.before, after?);
@@ -100,7 +100,7 @@ impl ItemList {
 
 impl Seam {
     /// The text between the first two items.
-    pub fn of(items: &str) -> Option<Self> {
+    pub(crate) fn of(items: &str) -> Option<Self> {
         let mut values = serde_json::Deserializer::from_str(items).into_iter::<IgnoredAny>();
         values.next()?.ok()?;
         let end = values.byte_offset();
@@ -116,7 +116,7 @@ impl Seam {
     }
 
     /// The start of the last complete item.
-    pub fn last_in(&self, text: &[u8]) -> Option<usize> {
+    pub(crate) fn last_in(&self, text: &[u8]) -> Option<usize> {
         let seam = self.0.as_bytes();
         let next = self.0.find('{')?;
         text.windows(seam.len()).rposition(|window| window == seam).map(|at| at + next)
@@ -125,7 +125,7 @@ impl Seam {
 
 impl ListPart {
     /// The objects of all parts; none if an object occurs twice.
-    pub fn join(parts: impl IntoIterator<Item = Self>) -> Option<Objects> {
+    pub(crate) fn join(parts: impl IntoIterator<Item = Self>) -> Option<Objects> {
         let mut all = Self::default();
         for mut part in parts {
             part.objects.count_items_from(all.items);

@@ -29,9 +29,9 @@ use serde_json::value::RawValue;
 
 pub(crate) use documents::{Document, documents, has_variable};
 pub(crate) use dump::{DumpFile, decode_document, decode_dump};
-pub use error::{DecodeError, FieldProblem, ObjectName, TextLocation};
+pub(crate) use error::{DecodeError, FieldProblem, TextLocation};
 pub(crate) use gaps::{BrokenWorkload, Environment, InputGaps, Overlaid, Renderer, object_name};
-pub use items::{ItemList, ListPart, Seam};
+pub(crate) use items::{ItemList, ListPart, Seam};
 pub(crate) use objects::Conflict;
 pub use objects::Objects;
 pub(crate) use own_kinds::DumpInfo;
@@ -63,17 +63,19 @@ pub enum Format {
 
 /// Decodes a value from a watch or a recording. All API objects are decoded here or by [`decode`],
 /// so that the code is compiled only once.
-pub fn from_json<'a, T: Deserialize<'a>>(text: &'a str) -> serde_json::Result<T> {
+pub(crate) fn from_json<'a, T: Deserialize<'a>>(text: &'a str) -> serde_json::Result<T> {
     serde_json::from_str(text).map(|Strictly(value)| value)
 }
 
 /// Decodes a file without API objects, such as a configuration. It also converts YAML to JSON.
-pub fn from_value<T: DeserializeOwned>(value: &serde_json::Value) -> Result<T, FieldProblem> {
+pub(crate) fn from_value<T: DeserializeOwned>(
+    value: &serde_json::Value,
+) -> Result<T, FieldProblem> {
     typed(&value.to_string()).map(|(value, _)| value)
 }
 
 /// The reverse of [`from_value`]. It goes through a text, so that the encoder is compiled once.
-pub fn to_value(object: &impl Serialize) -> serde_json::Result<serde_json::Value> {
+pub(crate) fn to_value(object: &impl Serialize) -> serde_json::Result<serde_json::Value> {
     from_json(&serde_json::to_string(object)?)
 }
 

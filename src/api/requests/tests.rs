@@ -4,6 +4,21 @@ use serde_json::{Value, json};
 
 use super::*;
 
+/// The requests of a pod on a node, also during an in-place resize.
+fn running_requests(pod: &Pod) -> Resources {
+    rounded(pod, Counting { pod_level: true, status: true, ..Counting::default() })
+}
+
+/// The requests of the containers of a pending pod, without pod-level resources.
+fn without_pod_level(pod: &Pod) -> Resources {
+    rounded(pod, Counting::default())
+}
+
+/// The limits of a pending pod.
+fn limits(pod: &Pod) -> Resources {
+    Resources::from_amounts(&limit_amounts(pod))
+}
+
 const MI: i64 = 1024 * 1024;
 
 /// A container with requests. `kind` is empty, or the restart policy of a sidecar.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 
-use crate::analysis::plan::{Plan, PlanQuestion, Planned, plan_and_moves};
+use crate::analysis::plan::{Plan, PlanQuestion, Planned, plan};
 use crate::api::Objects;
 use crate::api::answer::Answer;
 use crate::cli::cluster::ask::ask as ask_databases;
@@ -169,7 +169,7 @@ impl<'a> Live<'a> {
             let mut copy = self.snapshot(objects)?;
             copy.forbidden.clone_from(&question.view.snapshot().forbidden);
 
-            let (plan, moves) = plan_and_moves(question, &mut copy, self.args.spread_primaries);
+            let (plan, moves) = plan(question, &mut copy, self.args.spread_primaries);
             let chosen = choose(&plan, &moves, question);
             Ok((plan, chosen))
         })

@@ -20,7 +20,7 @@ const SEEDS_MAX: u64 = 1_000;
 
 #[derive(Debug, clap::Args)]
 #[command(disable_help_subcommand = true)]
-pub struct BenchArgs {
+pub(crate) struct BenchArgs {
     #[command(subcommand)]
     what: Option<What>,
     #[command(flatten)]
@@ -56,7 +56,7 @@ enum What {
     Core(core::CoreArgs),
 }
 
-pub fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     if let Some(What::Core(args)) = &args.what {
         return core::run(args, registry);
     }

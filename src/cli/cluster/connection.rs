@@ -8,12 +8,13 @@ use anyhow::Context;
 
 use super::{Cluster, warn};
 use crate::cli::progress;
-use crate::kubernetes::{ConnectOptions, Connection, LeftOut, Listing, Reach};
-use crate::kubernetes::{list_events, list_objects, log_in};
+use crate::kubernetes::{
+    ConnectOptions, Connection, LeftOut, Listing, Reach, list_events, list_objects, log_in,
+};
 use crate::model::GoDuration;
 
 #[derive(Debug, clap::Args)]
-pub struct ConnectionArgs {
+pub(crate) struct ConnectionArgs {
     /// The kubeconfig file. By default those in KUBECONFIG, or else ~/.kube/config, or else the
     /// ServiceAccount of the pod.
     #[arg(long, conflicts_with_all = ["snapshot", "demo"], value_name = "FILE")]
@@ -42,7 +43,7 @@ pub struct ConnectionArgs {
 
 impl ConnectionArgs {
     /// The flags that select the same cluster and user again, with their values.
-    pub fn flags(&self) -> Vec<String> {
+    pub(crate) fn flags(&self) -> Vec<String> {
         let kubeconfig = self.kubeconfig.as_ref().map(|file| file.display().to_string());
         let single = [
             ("--kubeconfig", kubeconfig),
@@ -55,7 +56,7 @@ impl ConnectionArgs {
         flags.chain(self.ask.then(|| "--ask".to_owned())).collect()
     }
 
-    pub fn connect(&self) -> anyhow::Result<&Connection> {
+    pub(crate) fn connect(&self) -> anyhow::Result<&Connection> {
         if let Some(connection) = self.connection.get() {
             return Ok(connection);
         }
@@ -73,7 +74,11 @@ impl ConnectionArgs {
     }
 
     /// Lists all that the user may see. Without the right to list all pods, that is one namespace.
-    pub fn list(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
+    pub(crate) fn list(
+        &self,
+        namespace: Option<&str>,
+        with_events: bool,
+    ) -> anyhow::Result<Cluster> {
         let connection = self.connect()?;
         // A login plugin may need the terminal.
         log_in(connection)?;

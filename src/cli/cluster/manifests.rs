@@ -22,7 +22,7 @@ use crate::sim::manifests::install;
 const PATH_FLAGS: [&str; 2] = ["--manifests", "--snapshot"];
 
 #[derive(Debug, clap::Args)]
-pub struct ManifestArgs {
+pub(crate) struct ManifestArgs {
     /// Place the pods of these manifests on the cluster, and show only their databases. Use - for
     /// the output of `helm template`. Nothing is created.
     #[arg(long, value_name = "FILE|FOLDER")]
@@ -37,12 +37,12 @@ pub struct ManifestArgs {
 }
 
 impl ManifestArgs {
-    pub fn path(&self) -> Option<&Path> {
+    pub(crate) fn path(&self) -> Option<&Path> {
         self.manifests.as_deref()
     }
 
     /// The flags that add the same manifests again.
-    pub fn flags(&self) -> Vec<String> {
+    pub(crate) fn flags(&self) -> Vec<String> {
         let path = self.path().into_iter();
         let flags = path.flat_map(|path| ["--manifests".to_owned(), path.display().to_string()]);
         flags.chain(self.example_flag().map(str::to_owned)).collect()
@@ -61,7 +61,7 @@ impl ManifestArgs {
 
     /// The cluster that `read` returns, with the pods of the manifests. `is_named` is whether a
     /// flag selects that cluster.
-    pub fn add_to(
+    pub(crate) fn add_to(
         &self,
         path: &Path,
         namespace: Option<&str>,
@@ -91,7 +91,7 @@ impl ManifestArgs {
     }
 
     /// Says that the nodes are made up, unless the user has asked for that.
-    pub fn warn_of_example_zones(&self) {
+    pub(crate) fn warn_of_example_zones(&self) {
         if self.example_flag().is_none() {
             let lack = if has_kubeconfig() { "Node in the files" } else { "kubeconfig" };
             warn(format_args!("there is no {lack}, so Quorate uses three example zones"));

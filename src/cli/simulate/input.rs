@@ -34,7 +34,7 @@ pub(in crate::cli) struct InputArgs {
 
 impl InputArgs {
     /// Also returns whether the input shows a cluster as it is.
-    pub fn read(&self, registry: &Registry) -> anyhow::Result<(Simulation, bool)> {
+    pub(crate) fn read(&self, registry: &Registry) -> anyhow::Result<(Simulation, bool)> {
         progress::phase("Reading the input");
         let input = self.cluster.input(&self.experiment, self.namespace.as_deref())?;
         let is_dump = input.as_ref().is_some_and(Input::is_dump);
@@ -52,12 +52,12 @@ impl InputArgs {
     }
 
     /// Whether an argument says what to read.
-    pub fn is_given(&self) -> bool {
+    pub(crate) fn is_given(&self) -> bool {
         !self.experiment.is_empty() || self.namespace.is_some() || !self.cluster.flags().is_empty()
     }
 
     /// The flags that select the same cluster again.
-    pub fn flags(&self) -> Vec<String> {
+    pub(crate) fn flags(&self) -> Vec<String> {
         let flag = |name: &str, path: &Path| [name.to_owned(), path.display().to_string()];
         let experiment = self.experiment.iter().flat_map(|path| flag("--snapshot", path));
         let declared = self.infrastructure.iter().flat_map(|file| flag("--infrastructure", file));

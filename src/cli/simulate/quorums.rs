@@ -13,7 +13,7 @@ use crate::sim::report::SimulationReport;
 const GROUPS_SHOWN_MAX: usize = 20;
 
 /// A table of strategies, and one of the groups that one domain can stop.
-pub fn text(report: &SimulationReport) -> String {
+pub(crate) fn text(report: &SimulationReport) -> String {
     let rows = &report.compare;
     if rows.iter().all(|row| row.databases.risk.groups == 0) {
         return String::new();

@@ -4,7 +4,9 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::*;
-use crate::config::{FieldPath, GoDuration, Plugin, SchedulerConfiguration, decode};
+use crate::config::types::Plugin;
+use crate::config::{FieldPath, SchedulerConfiguration, decode};
+use crate::model::GoDuration;
 
 fn check(lines: &str, expected: &str) {
     let error = parse(&file(lines)).unwrap_err();

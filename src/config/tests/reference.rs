@@ -6,7 +6,8 @@ use serde::de::{self, DeserializeOwned, IntoDeserializer};
 use serde::forward_to_deserialize_any;
 
 use super::*;
-use crate::config::{PluginSet, SchedulerConfiguration, resolve};
+use crate::config::types::PluginSet;
+use crate::config::{SchedulerConfiguration, resolve};
 
 const DOCS: &str = include_str!("../../../docs/reference/config.md");
 

@@ -14,13 +14,13 @@ const MORE_MAX: Duration = Duration::from_secs(1);
 
 /// How long the pods that do not belong to the tenant wait for their binding.
 #[derive(Clone, Debug, Default)]
-pub struct BindingDelays {
+pub(crate) struct BindingDelays {
     came: BTreeMap<PodKey, Instant>,
     took: BTreeMap<PodKey, Duration>,
 }
 
 impl BindingDelays {
-    pub fn note(&mut self, write: &StoredWrite, now: Instant) {
+    pub(crate) fn note(&mut self, write: &StoredWrite, now: Instant) {
         let Some(StoredObject::Pod(new)) = write.new.as_ref().filter(|new| is_neighbour(new))
         else {
             return;
@@ -38,7 +38,7 @@ impl BindingDelays {
     /// `self` has the delays of a run with the tenant, and `without` those of a run without it.
     /// Each pod is compared with the slowest pod of `without`, because message times differ between
     /// the runs.
-    pub fn broken_beside(&self, without: &Self) -> Option<Broken> {
+    pub(crate) fn broken_beside(&self, without: &Self) -> Option<Broken> {
         let usual = without.took.values().max().copied().unwrap_or_default();
         let most = usual * TIMES_MAX + MORE_MAX;
         let report = |key: &PodKey, what: String| {

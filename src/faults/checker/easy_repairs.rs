@@ -19,7 +19,7 @@ use crate::model::{PodKey, Str};
 /// Returns the violation of L7 or L8 that the cluster would show if repair did nothing more, or
 /// None if there is none. L8 is checked only if repair is on (`has_repair`) and all nodes are
 /// ready.
-pub fn unfinished_repair(
+pub(crate) fn unfinished_repair(
     workloads: &Workloads,
     history: &History,
     has_repair: bool,

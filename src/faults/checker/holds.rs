@@ -21,7 +21,7 @@ const ROUNDS_WITHIN: Duration = Duration::from_secs(25 * 60);
 
 /// What the checker remembers about preemption, by process and by the uid of the pending pod.
 #[derive(Debug, Default)]
-pub struct PreemptionRecord {
+pub(crate) struct PreemptionRecord {
     /// The nominated pods for which the next deletion of a victim counts as a new round of
     /// preemption.
     nominated: BTreeSet<(usize, Str)>,
@@ -89,7 +89,7 @@ impl Checker {
     /// Notes the nodes that a process has chosen for its pending pods by the end of a turn. While a
     /// pod waits for its hold, the scheduler already counts it on its node when it places the pod's
     /// siblings, although nothing is written about the pod yet.
-    pub fn note_choices(&mut self, process: usize, cache: &Cache) {
+    pub(crate) fn note_choices(&mut self, process: usize, cache: &Cache) {
         let Some(mirror) = self.mirrors.get(&process) else { return };
         let chosen =
             mirror.pods.iter().filter_map(|(key, pod)| match cache.state(&pod.metadata.uid) {
@@ -139,7 +139,13 @@ impl Checker {
     /// counts as a new round of preemption for that pod. The victim is ignored unless exactly one
     /// pod waits for its room. `now` is on the clock of the process, because the process cannot
     /// notice that its clock has jumped.
-    pub fn preempted(&mut self, process: usize, key: &PodKey, history: &History, now: Instant) {
+    pub(crate) fn preempted(
+        &mut self,
+        process: usize,
+        key: &PodKey,
+        history: &History,
+        now: Instant,
+    ) {
         let Some(victim) = history.pods.get(key) else { return };
         let waiting = history.pods.values().filter(|pod| {
             let node = self.expected.get(&(process, pod.metadata.uid.clone()));

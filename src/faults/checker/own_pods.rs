@@ -23,7 +23,7 @@ const ADOPTED_WITHIN: Duration = Duration::from_secs(60);
 const NO_MEMBER: &str = "has no member";
 
 #[derive(Debug, Default)]
-pub struct OwnPodRecord {
+pub(crate) struct OwnPodRecord {
     /// For each process and hold: what is wrong with the hold, how many times in a row the process
     /// has renewed the hold despite that flaw, and when it first did.
     renewals: BTreeMap<(usize, PodKey), (&'static str, u32, Instant)>,
@@ -65,7 +65,7 @@ impl Checker {
 
     /// Starts the counts of S23 again: a process sees only after a jump of its clock, or after a
     /// pause, what has ended in that time.
-    pub fn note_clock_jump(&mut self, process: usize) {
+    pub(crate) fn note_clock_jump(&mut self, process: usize) {
         self.own_pods.renewals.retain(|(other, _), _| *other != process);
     }
 

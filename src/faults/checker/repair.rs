@@ -24,7 +24,7 @@ const LATE_MOVES_MAX: u32 = 4;
 
 /// What the checker remembers about repair.
 #[derive(Debug, Default)]
-pub struct RepairRecord {
+pub(crate) struct RepairRecord {
     /// The databases and stateless applications of the run. None if the cluster has none.
     pub workloads: Option<Arc<Workloads>>,
     pub counts: RepairCounts,
@@ -91,7 +91,7 @@ impl Checker {
     }
 
     /// Checks an eviction or a deletion by Quorate just before the API server carries it out.
-    pub fn removes(&mut self, op: &Op, key: &PodKey, history: &History) {
+    pub(crate) fn removes(&mut self, op: &Op, key: &PodKey, history: &History) {
         let is_move = matches!(op, Op::Repair(_));
         let removal = if is_move { Removal::Moved } else { Removal::Preempted };
         let mut databases = self.repair.workloads.iter().flat_map(|all| &all.databases);

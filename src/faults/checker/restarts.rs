@@ -26,7 +26,7 @@ const SUCCEEDED_WITHIN: Duration = Duration::from_secs(5);
 
 /// The members that have been deleted gracefully, and whose next pod has no node yet.
 #[derive(Debug, Default)]
-pub struct RestartRecord(BTreeMap<PodKey, Restart>);
+pub(crate) struct RestartRecord(BTreeMap<PodKey, Restart>);
 
 #[derive(Debug)]
 struct Restart {
@@ -46,11 +46,11 @@ struct Restart {
 
 impl RestartRecord {
     /// Records a fault. It explains a hold that comes late, but not one that nobody asks for.
-    pub fn note_fault(&mut self) {
+    pub(crate) fn note_fault(&mut self) {
         self.0.values_mut().for_each(|restart| restart.is_disturbed = true);
     }
 
-    pub fn note_refused_hold(&mut self, member: &PodKey) {
+    pub(crate) fn note_refused_hold(&mut self, member: &PodKey) {
         self.0.remove(member);
     }
 
@@ -61,7 +61,7 @@ impl RestartRecord {
     }
 
     /// Forgets what a process has known, when it ends or is asked to stop.
-    pub fn note_end(&mut self, process: usize) {
+    pub(crate) fn note_end(&mut self, process: usize) {
         for restart in self.0.values_mut().filter(|restart| restart.witness == Some(process)) {
             restart.witness = None;
             restart.vacant_since = None;
@@ -72,7 +72,7 @@ impl RestartRecord {
 
 impl Checker {
     /// Records what the leader knows after a turn, and checks that it leaves no room unprotected.
-    pub fn note_competitors(&mut self, process: usize, history: &History, now: Instant) {
+    pub(crate) fn note_competitors(&mut self, process: usize, history: &History, now: Instant) {
         let Some(mirror) = self.mirrors.get(&process) else { return };
         let Some(workloads) = &self.repair.workloads else { return };
         let mut restarts = std::mem::take(&mut self.restarts.0);
@@ -119,7 +119,7 @@ impl Checker {
     }
 
     /// Follows the restarts of members through a write, and checks each pod that gets a node.
-    pub fn check_restarts(&mut self, write: &StoredWrite, history: &History, now: Instant) {
+    pub(crate) fn check_restarts(&mut self, write: &StoredWrite, history: &History, now: Instant) {
         self.restarts.0.retain(|key, restart| restart.is_still_claimed(key, history, now));
         let (Some(StoredObject::Pod(old)), Some(StoredObject::Pod(new))) = (&write.old, &write.new)
         else {

@@ -28,7 +28,7 @@ const WAIT_MIN: Duration = Duration::from_secs(3 * 60 - 1);
 type Nodes<'a> = Vec<&'a api::Node>;
 
 #[derive(Debug, Default)]
-pub struct PlacementRecord {
+pub(crate) struct PlacementRecord {
     /// For each database, when it first had a pending member, by the slowest clock. Members can
     /// share a wait, so a wait may count from then.
     first_pending: BTreeMap<Str, Timestamp>,
@@ -80,7 +80,7 @@ impl PlacementRecord {
 impl Checker {
     /// Checks the nodes that a process has chosen in its last turn. `date` is on its own clock.
     /// `is_accepted` says whether an extender allows a node for the pod with this uid.
-    pub fn check_choices(
+    pub(crate) fn check_choices(
         &mut self,
         process: usize,
         date: Timestamp,

@@ -25,7 +25,7 @@ const KEPT_FOR: Duration = Duration::from_secs(15 * 60);
 
 /// The volumes that Quorate has ordered for pods that are still pending.
 #[derive(Debug, Default)]
-pub struct OrderRecord {
+pub(crate) struct OrderRecord {
     /// Whether Quorate runs with an empty `--hold-namespace=`, which turns holds off.
     pub is_without_holds: bool,
     /// The latest request for a volume that Quorate has made for each claim, by the claim's name.
@@ -60,16 +60,16 @@ struct VolumeOrder {
 }
 
 impl OrderRecord {
-    pub fn note_refused_hold(&mut self, member: PodKey) {
+    pub(crate) fn note_refused_hold(&mut self, member: PodKey) {
         self.refused.insert(member);
     }
 
-    pub fn note_late_binding(&mut self, uid: &Str) {
+    pub(crate) fn note_late_binding(&mut self, uid: &Str) {
         self.late.insert(uid.clone());
     }
 
     /// Ends the promise for volumes that are 15 minutes old by a process's clock, which can jump.
-    pub fn end_old(&mut self, date: Timestamp, history: &History) {
+    pub(crate) fn end_old(&mut self, date: Timestamp, history: &History) {
         self.open.retain(|claim, order| {
             if has_volume(claim, history) {
                 order.fulfilled = Some(order.fulfilled.map_or(date, |time| time.min(date)));

@@ -31,7 +31,7 @@ impl Checker {
     /// Checks a process when it releases its lease, after which another process may lead at once.
     /// No binding that this process has sent may still be able to succeed or have an unknown
     /// outcome.
-    pub fn released(&mut self, process: usize, history: &History) {
+    pub(crate) fn released(&mut self, process: usize, history: &History) {
         self.checks.count("S7 release");
         let mut posts = self.posts.iter().filter(|post| post.process == process && post.left);
         let late = posts.find(|post| post.may_land(history));

@@ -119,19 +119,24 @@ pub(crate) const ENGINES: &[Engine] = &[
 impl Software {
     /// Returns the questions that `--ask` runs in a pod with these labels. `workload` and `preset`
     /// are the names of the pod's StatefulSet or Deployment, and of its preset.
-    pub fn questions(&self, labels: &Labels, workload: &str, preset: &str) -> Vec<InContainer> {
+    pub(crate) fn questions(
+        &self,
+        labels: &Labels,
+        workload: &str,
+        preset: &str,
+    ) -> Vec<InContainer> {
         let server = Server::of_pod(Some(self), labels, workload, preset);
         self.engine().map(|engine| (engine.questions)(&server)).unwrap_or_default()
     }
 }
 
 impl Engine {
-    pub fn named(name: &str) -> Option<&'static Self> {
+    pub(crate) fn named(name: &str) -> Option<&'static Self> {
         ENGINES.iter().find(|engine| engine.name == name)
     }
 
     /// Finds the engine for an image name, which must be given without registry and version.
-    pub fn of_image(image: &str) -> Option<&'static Self> {
+    pub(crate) fn of_image(image: &str) -> Option<&'static Self> {
         let image = image.trim_end_matches("-amd64").trim_end_matches("-arm64");
         let matches = |pattern: &&str| match pattern.strip_suffix('*') {
             Some(start) => image.starts_with(start) && !image.contains("operator"),
@@ -142,7 +147,7 @@ impl Engine {
 
     /// Which members can take over in the database of a pod that runs this engine. The arguments
     /// are those of [`Software::questions`].
-    pub fn election_of(
+    pub(crate) fn election_of(
         &self,
         software: Option<&Software>,
         labels: &Labels,

@@ -5,9 +5,8 @@ use std::sync::Arc;
 use super::{Engine, InContainer};
 use crate::api::{self, settings};
 use crate::groups::need::Need;
-use crate::groups::ordinal;
 use crate::groups::terms::{Applies, Backend, Fact, Outage};
-use crate::groups::{Question, Rule};
+use crate::groups::{Question, Rule, ordinal};
 use crate::model::{Labels, Str};
 
 /// The labels by which charts and operators name the role of a pod.
@@ -85,7 +84,7 @@ pub(crate) struct Address<'a> {
 impl Software {
     /// Collects the containers that may run a database. Returns None if the pod shows no sign of
     /// one. `is_data` says whether the volume with a given name holds data.
-    pub fn of(spec: &api::PodSpec, is_data: impl Fn(&Str) -> bool) -> Option<Arc<Self>> {
+    pub(crate) fn of(spec: &api::PodSpec, is_data: impl Fn(&Str) -> bool) -> Option<Arc<Self>> {
         let main = spec.main_container(&is_data)?;
         let is_known = |container: &api::Container| Engine::of_image(container.program()).is_some();
         let has_data = || main.volume_mounts.iter().any(|mount| is_data(&mount.name));
@@ -98,7 +97,7 @@ impl Software {
         Some(Arc::new(Self(std::iter::once(main).chain(sidecars).map(Process::of).collect())))
     }
 
-    pub fn engine(&self) -> Option<&'static Engine> {
+    pub(crate) fn engine(&self) -> Option<&'static Engine> {
         let main = self.0.first()?;
         let engine = Engine::of_image(&main.image)?;
         if engine.name != "kafka" {
@@ -116,13 +115,13 @@ impl Software {
 
     /// Whether a variable shows that Vault or OpenBao has auto-unseal. A seal in a configuration
     /// file is not seen.
-    pub fn unseals_itself(&self) -> bool {
+    pub(crate) fn unseals_itself(&self) -> bool {
         let seal = self.0.first().and_then(|it| it.setting(&["BAO_SEAL_TYPE", "VAULT_SEAL_TYPE"]));
         seal.and_then(Setting::literal).is_some_and(|seal| !seal.eq_ignore_ascii_case("shamir"))
     }
 
     /// The name of the main container.
-    pub fn container(&self) -> &str {
+    pub(crate) fn container(&self) -> &str {
         self.0.first().map_or("", |process| &process.name)
     }
 }
@@ -145,7 +144,7 @@ impl Process {
 
     /// Returns the container's first argument or variable that has one of these names. Arguments
     /// come before variables, and the order of `names` does not matter.
-    pub fn setting(&self, names: &[&str]) -> Option<Setting<'_>> {
+    pub(crate) fn setting(&self, names: &[&str]) -> Option<Setting<'_>> {
         if cfg!(any(test, debug_assertions)) {
             assert!(names.iter().all(|name| settings::is_kept(name)), "{names:?}");
         }
@@ -156,11 +155,11 @@ impl Process {
 
 impl<'a> Setting<'a> {
     /// Returns the value, or None if it is empty or is only expanded at run time, like `$(ZONE)`.
-    pub fn literal(self) -> Option<&'a str> {
+    pub(crate) fn literal(self) -> Option<&'a str> {
         Some(self.value).filter(|value| !value.is_empty() && !value.contains(['$', '`']))
     }
 
-    pub fn number(self) -> Option<u32> {
+    pub(crate) fn number(self) -> Option<u32> {
         self.value.trim().parse().ok()
     }
 }
@@ -302,7 +301,7 @@ impl<'a> Server<'a> {
 impl<'a> Address<'a> {
     /// Parses the first host of an address list. Accepts forms such as `db:2379,…`,
     /// `http://db-0.db.shop.svc/path`, `'db'` and Pgpool's `0:db:5432`.
-    pub fn parse(list: &'a str) -> Self {
+    pub(crate) fn parse(list: &'a str) -> Self {
         let is_separator = |c: char| c.is_whitespace() || ",'\"[]".contains(c);
         let first = list.split(is_separator).find(|word| !word.is_empty()).unwrap_or_default();
         let first = first.split_once("://").map_or(first, |(_, rest)| rest);
@@ -316,7 +315,7 @@ impl<'a> Address<'a> {
     }
 
     /// Guesses the name of the StatefulSet that this address points to.
-    pub fn workload(&self) -> &'a str {
+    pub(crate) fn workload(&self) -> &'a str {
         match self.name.rsplit_once('-') {
             Some((set, _)) if ordinal(self.name).is_some() => set,
             _ => self.service_stem(),
@@ -330,7 +329,7 @@ impl<'a> Address<'a> {
     }
 
     /// Returns the name of the Service without a suffix such as `-headless`.
-    pub fn service_stem(&self) -> &'a str {
+    pub(crate) fn service_stem(&self) -> &'a str {
         let mut stems = SERVICE_SUFFIXES.iter().filter_map(|suffix| self.name.strip_suffix(suffix));
         stems.next().unwrap_or(self.name)
     }

@@ -129,7 +129,7 @@ pub(super) struct Replication {
 impl Replication {
     /// Returns the requirements of a pod. `confirming` is the setting with the number of replicas
     /// that a write waits for.
-    pub fn needs(&self, server: &Server<'_>, confirming: Option<Setting<'_>>) -> Vec<Need> {
+    pub(crate) fn needs(&self, server: &Server<'_>, confirming: Option<Setting<'_>>) -> Vec<Need> {
         let why = "Each replica has the data, but nothing promotes one automatically.";
         let mut all = with_confirming(Need::main(self.name, Rule::Promotion, why), confirming);
         let (is_primary, fact) = self.role(server);

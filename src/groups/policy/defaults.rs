@@ -7,7 +7,7 @@ use crate::api::{ClusterPlacementPolicy, LevelRule};
 use crate::groups::definition::{Defaults, Definition, PATIENCE_DEFAULT};
 
 impl Defaults {
-    pub fn new(policy: &ClusterPlacementPolicy) -> Result<Self, PolicyError> {
+    pub(crate) fn new(policy: &ClusterPlacementPolicy) -> Result<Self, PolicyError> {
         let spec = &policy.spec;
         let written = serde_json::to_value(spec).unwrap_or_default();
         let mut fields = written.as_object().into_iter().flat_map(|fields| fields.keys());

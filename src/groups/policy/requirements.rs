@@ -26,7 +26,7 @@ pub(in crate::groups) struct Stated {
 }
 
 impl Stated {
-    pub fn has(&self, candidate: MemberCandidate<'_>) -> bool {
+    pub(crate) fn has(&self, candidate: MemberCandidate<'_>) -> bool {
         self.selector.as_ref().is_none_or(|selector| selector.matches(candidate.labels))
             && (self.pods.is_empty() || self.pods.contains(candidate.name))
     }

@@ -14,7 +14,7 @@ pub(super) struct Replica<'a> {
 }
 
 impl Replica<'_> {
-    pub fn can_take_over(&self) -> bool {
+    pub(crate) fn can_take_over(&self) -> bool {
         self.obstacle.is_none()
     }
 }

@@ -113,17 +113,17 @@ impl Question {
     /// The exit code of a script whose database client has failed. It distinguishes that case from
     /// a shell that could not start.
     #[cfg(feature = "kubernetes")]
-    pub const FAILED: i32 = 9;
+    pub(crate) const FAILED: i32 = 9;
 
     #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
-    pub fn script(&self) -> String {
+    pub(crate) fn script(&self) -> String {
         PRELUDE.to_owned() + &self.script.concat()
     }
 
     /// Whether the answers to this question can confirm what Quorate assumes about the database's
     /// quorum rule. False for plain Redis replication and CloudNativePG, whose answers show the
     /// primary and its replicas, but not the rule.
-    pub fn settles_assumptions(&self) -> bool {
+    pub(crate) fn settles_assumptions(&self) -> bool {
         ![REDIS_REPLICATION.name, CLOUDNATIVE_PG.name].contains(&self.name)
     }
 
@@ -167,7 +167,7 @@ impl Question {
 impl Roles {
     /// Derives the roles from all answers. Ignores questions that only later releases of Quorate
     /// know.
-    pub fn of(answers: &[Answer]) -> Self {
+    pub(crate) fn of(answers: &[Answer]) -> Self {
         let mut roles = Self::default();
         let mut asked: BTreeMap<(PodKey, &str), BTreeMap<&Str, &Answer>> = BTreeMap::new();
         for answer in answers {
@@ -217,37 +217,37 @@ impl Roles {
         self.of_pod.get(&PodKey::new(namespace.clone(), name.clone())).map_or(&[], Vec::as_slice)
     }
 
-    pub fn seat(&self, pod: &PodKey) -> Option<&Seat> {
+    pub(crate) fn seat(&self, pod: &PodKey) -> Option<&Seat> {
         self.of_pod.get(pod)?.iter().find_map(|role| role.seat.as_ref())
     }
 
-    pub fn vacancy(&self, pod: &PodKey) -> Option<&Vacancy> {
+    pub(crate) fn vacancy(&self, pod: &PodKey) -> Option<&Vacancy> {
         self.of_pod.get(pod)?.iter().find_map(|role| role.vacancy.as_ref())
     }
 
-    pub fn is_paused(&self, pod: &PodKey) -> bool {
+    pub(crate) fn is_paused(&self, pod: &PodKey) -> bool {
         self.of_pod.get(pod).is_some_and(|roles| roles.iter().any(|role| role.is_paused))
     }
 
-    pub fn has(&self, pod: &PodKey) -> bool {
+    pub(crate) fn has(&self, pod: &PodKey) -> bool {
         self.of_pod.contains_key(pod)
     }
 
     /// Swaps the roles of two members.
-    pub fn exchange(&mut self, one: &PodKey, other: &PodKey) {
+    pub(crate) fn exchange(&mut self, one: &PodKey, other: &PodKey) {
         let roles = [one, other].map(|pod| self.of_pod.remove(pod).unwrap_or_default());
         self.of_pod.extend([other.clone(), one.clone()].into_iter().zip(roles));
     }
 
     /// Whether the database was skipped because a member's node is down. The Kubernetes objects
     /// show that problem already, whereas any other failure to ask is new information.
-    pub fn was_skipped(&self, namespace: &Str, database: &Str) -> bool {
+    pub(crate) fn was_skipped(&self, namespace: &Str, database: &Str) -> bool {
         self.skipped.contains(&PodKey::new(namespace.clone(), database.clone()))
     }
 
     /// Returns why the roles of a database are unknown although it was asked. Returns None if the
     /// roles are known, or if the database was not asked.
-    pub fn failure(&self, namespace: &Str, database: &Str) -> Option<&Str> {
+    pub(crate) fn failure(&self, namespace: &Str, database: &Str) -> Option<&Str> {
         self.failures.get(&PodKey::new(namespace.clone(), database.clone()))
     }
 }

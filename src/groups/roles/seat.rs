@@ -6,7 +6,7 @@ use crate::model::Str;
 /// A member's role in its shard, with the data needed to order a switchover. Only primaries and
 /// replicas that have caught up have a `Seat`.
 #[derive(Clone, Debug)]
-pub(crate) struct Seat {
+pub struct Seat {
     pub control: &'static Control,
     /// The number of the member's shard. A failover does not change it.
     pub shard: usize,
@@ -19,7 +19,7 @@ pub(crate) struct Seat {
 
 /// How to order a switchover in a database. None of these ways loses an acknowledged write.
 #[derive(Debug)]
-pub(crate) enum Control {
+pub enum Control {
     /// A client program in a member's pod sends the command.
     Client {
         client: Client,
@@ -32,7 +32,7 @@ pub(crate) enum Control {
 
 /// A command-line client in the pods of a database, such as `patronictl`.
 #[derive(Debug)]
-pub(crate) struct Client {
+pub struct Client {
     pub program: &'static str,
     /// The parts of a shell script that runs the program with the pod's credentials, and passes its
     /// own arguments on.
@@ -43,24 +43,24 @@ pub(crate) struct Client {
 }
 
 impl Client {
-    pub fn script(&self) -> String {
+    pub(crate) fn script(&self) -> String {
         PRELUDE.to_owned() + &self.script.concat()
     }
 }
 
 impl Seat {
     /// Whether the member belongs to a Redis Cluster, where replicas can change their shard.
-    pub fn is_in_cluster(&self) -> bool {
+    pub(crate) fn is_in_cluster(&self) -> bool {
         self.master_id.is_some()
     }
 
     /// Returns the node id of the master of the member's shard. Empty outside of a Redis Cluster.
-    pub fn master_id(&self) -> &str {
+    pub(crate) fn master_id(&self) -> &str {
         self.master_id.as_deref().unwrap_or_default()
     }
 
     /// Whether two observations of a member show the same shard, the same role and the same master.
-    pub fn is_same(&self, other: &Self) -> bool {
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
         (self.shard, self.is_primary, &self.master_id)
             == (other.shard, other.is_primary, &other.master_id)
     }

@@ -4,12 +4,11 @@ use http::Method;
 use kube::Client;
 use serde::Serialize;
 
-use super::listing::{Access, ListError, with_client};
+use super::listing::{ListError, with_client};
 use crate::analysis::audit::{FieldChange, Operation};
 use crate::kubernetes::connection::Connection;
-use crate::kubernetes::discovery;
-use crate::kubernetes::requests;
 use crate::kubernetes::untyped::ask_json;
+use crate::kubernetes::{discovery, requests};
 
 /// The media type of a JSON Patch.
 const JSON_PATCH: &str = "application/json-patch+json";
@@ -17,7 +16,7 @@ const JSON_PATCH: &str = "application/json-patch+json";
 /// What the API server says about a change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Tried {
+pub(crate) struct Tried {
     /// The change as a JSON Patch. Empty if the object has the values already.
     pub patch: Vec<Operation>,
     /// Why the API server rejects it; null if it accepts it.
@@ -25,11 +24,7 @@ pub struct Tried {
 }
 
 /// Tries a change with a dry run: the API server checks it and stores nothing.
-pub fn try_change(access: &Access<'_>, change: &FieldChange) -> Result<Tried, ListError> {
-    try_change_on(&access.connect()?, change)
-}
-
-pub(crate) fn try_change_on(
+pub(crate) fn try_change(
     connection: &Connection,
     change: &FieldChange,
 ) -> Result<Tried, ListError> {

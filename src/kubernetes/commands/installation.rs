@@ -29,7 +29,7 @@ pub(crate) use self::objects::{InstalledObjects, SchedulerDeployment};
 use self::repair::InstalledRepair;
 pub(crate) use self::samples::LargestMember;
 pub(crate) use self::trials::{DryRun, Trial};
-use super::listing::{Access, ListError, with_client};
+use super::listing::{ListError, with_client};
 use crate::api::Pod;
 use crate::kubernetes::connection::Connection;
 use crate::kubernetes::lease::{SCHEDULER_NAMES, UNPROTECTED};
@@ -55,7 +55,7 @@ const NOT_FOUND: u16 = 404;
 /// What runs in a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Installation {
+pub(crate) struct Installation {
     /// The version of the API server, such as `v1.37.0`.
     pub version: String,
     pub pods: Vec<SchedulerPod>,
@@ -69,7 +69,7 @@ pub struct Installation {
 /// A replica of the scheduler.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct SchedulerPod {
+pub(crate) struct SchedulerPod {
     pub namespace: String,
     pub name: String,
     pub image: String,
@@ -81,7 +81,7 @@ pub struct SchedulerPod {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Leader {
+pub(crate) struct Leader {
     pub name: String,
     /// Whether it has renewed the Lease in time.
     pub is_active: bool,
@@ -94,11 +94,6 @@ struct Permission {
     verb: String,
     /// None for the whole cluster.
     namespace: Option<String>,
-}
-
-pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError> {
-    let inspected = inspect_installation(&access.connect()?, &LargestMember::default(), &[]);
-    inspected.map(|(installation, _)| installation)
 }
 
 /// What runs, and the objects that say what should run.

@@ -2,17 +2,15 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 
 use futures::FutureExt;
 use kube::Client;
-use kube::config::KubeconfigError;
 use serde::Deserialize;
 
 use crate::api::phase::DELAYED;
 use crate::api::{DecodeError, Format, Kind, Need, Objects, admission, decode};
 use crate::groups::{Presets, ResourceKind};
-use crate::kubernetes::connection::{ConnectError, ConnectOptions, Connection, Purpose, describe};
+use crate::kubernetes::connection::{ConnectError, Connection, Purpose, describe};
 use crate::kubernetes::discovery::{self, GROUPS, Served};
 use crate::kubernetes::wire;
 use crate::model::Str;
@@ -38,7 +36,7 @@ const LIST_ATTEMPTS_MAX: u32 = 3;
 
 /// The objects of a cluster.
 #[derive(Debug, Default)]
-pub struct ListedCluster {
+pub(crate) struct ListedCluster {
     pub objects: Objects,
     pub left_out: Vec<LeftOut>,
 }
@@ -66,17 +64,13 @@ pub(crate) enum Reach<'a> {
 
 /// An optional kind that could not be listed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LeftOut {
+pub(crate) struct LeftOut {
     pub path: Str,
     pub reason: String,
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum ListError {
-    #[error("there is no kubeconfig at {}", .0.display())]
-    NoKubeconfig(PathBuf),
-    #[error("failed to read the kubeconfig")]
-    Kubeconfig(#[source] KubeconfigError),
+pub(crate) enum ListError {
     #[error(transparent)]
     Connect(#[from] ConnectError),
     #[error("failed to start")]
@@ -87,15 +81,6 @@ pub enum ListError {
     Late { path: Str },
     #[error("{path}: {source}")]
     Decode { path: Str, source: Box<DecodeError> },
-}
-
-/// How to reach the API server. By default like kubectl: the file that KUBECONFIG names, or else
-/// `~/.kube/config`, or else the ServiceAccount of the pod.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Access<'a> {
-    pub kubeconfig: Option<&'a Path>,
-    /// Another context than the current one.
-    pub context: Option<&'a str>,
 }
 
 struct Lister<'a> {
@@ -167,30 +152,6 @@ impl ListError {
             other => return other,
         })
     }
-}
-
-impl Access<'_> {
-    pub(super) fn connect(&self) -> Result<Connection, ListError> {
-        let options = ConnectOptions {
-            kubeconfig: self.kubeconfig.map(Path::to_owned),
-            context: self.context.map(str::to_owned),
-            ..ConnectOptions::default()
-        };
-        Connection::new(&options).map_err(|error| match error {
-            ConnectError::NoKubeconfig(path) => ListError::NoKubeconfig(path),
-            other => other.into(),
-        })
-    }
-}
-
-/// Lists a whole cluster.
-pub fn list_cluster(access: &Access<'_>) -> Result<ListedCluster, ListError> {
-    Ok(list_objects(&access.connect()?, Reach::Whole, &Presets::default())?.cluster)
-}
-
-/// Lists the events that show why pods are not created, are delayed, or are rejected by kubelets.
-pub fn list_failed_creations(access: &Access<'_>) -> Result<ListedCluster, ListError> {
-    list_events(&access.connect()?, None)
 }
 
 pub(crate) fn list_objects(

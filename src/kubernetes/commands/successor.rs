@@ -5,10 +5,10 @@ use http::Method;
 use serde_json::{Value, json};
 
 use super::session::{Session, WriteError};
+use crate::api::creation::REVISION;
 use crate::kubernetes::requests::{self, JSON};
 use crate::kubernetes::untyped::items;
 use crate::model::PodKey;
-use crate::snapshot::REVISION;
 use crate::steps::url_segment;
 
 /// The API server sets these fields of a spec, and may refuse them in a new pod.

@@ -85,7 +85,7 @@ pub(super) struct Clients {
 
 /// No message contains a secret of the kubeconfig.
 #[derive(Debug, thiserror::Error)]
-pub enum ConnectError {
+pub(crate) enum ConnectError {
     #[error("there is no kubeconfig at {}", .0.display())]
     NoKubeconfig(PathBuf),
     #[error("there is no --kubeconfig, and this is not a pod with a ServiceAccount")]

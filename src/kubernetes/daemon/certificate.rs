@@ -20,13 +20,13 @@ const READ_EVERY: Duration = Duration::from_secs(5);
 
 /// The files with the certificate and its private key, in PEM format.
 #[derive(Clone, Debug)]
-pub struct CertificateFiles {
+pub(crate) struct CertificateFiles {
     pub certificate: PathBuf,
     pub key: PathBuf,
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum CertificateError {
+pub(crate) enum CertificateError {
     #[error("--tls-cert-file {}: expected a certificate in PEM format", path.display())]
     Certificate { path: PathBuf, source: pem::Error },
     #[error("--tls-private-key-file {}: expected a private key in PEM format", path.display())]

@@ -86,10 +86,9 @@ impl Exposed {
         let domains = self.domains.domains(&view);
         let problems = self.problems.take();
         let mut problems = problems.unwrap_or_else(|| Problems::new(&view, jiff::Timestamp::now()));
-        let totals =
-            self.survey.step_and_visit(&view, &domains, GROUPS_PER_TURN, |group, stops| {
-                problems.add(&view, group, stops);
-            });
+        let totals = self.survey.step(&view, &domains, GROUPS_PER_TURN, |group, stops| {
+            problems.add(&view, group, stops);
+        });
         match totals {
             Some(totals) => {
                 metrics::problems(&problems.ranked());

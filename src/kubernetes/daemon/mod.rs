@@ -45,7 +45,7 @@ use tokio_rustls::TlsAcceptor;
 
 use self::calls::CallSender;
 use self::certificate::CertificateError;
-pub use self::certificate::CertificateFiles;
+pub(crate) use self::certificate::CertificateFiles;
 use self::custom_resources::CustomResources;
 use self::driver::{Driver, DriverEnd, Inbox, Outbox};
 use self::elector::{Elector, LeaderSign, Standings};
@@ -88,9 +88,7 @@ const NOT_SUCCEEDED: &str = "status.phase!=Succeeded";
 
 /// The options of the daemon.
 #[derive(Debug)]
-pub struct Options {
-    /// The kubeconfig; none in a cluster.
-    pub kubeconfig: Option<PathBuf>,
+pub(crate) struct Options {
     /// The port of the endpoints without encryption; 0 for none.
     pub http_port: u16,
     /// The endpoints with encryption; none if they are off.
@@ -108,7 +106,7 @@ pub struct Options {
 
 /// The endpoints with encryption and authentication.
 #[derive(Debug)]
-pub struct Https {
+pub(crate) struct Https {
     pub port: u16,
     /// The certificate; none to create one.
     pub files: Option<CertificateFiles>,
@@ -116,7 +114,7 @@ pub struct Https {
 
 /// The settings of leader election. The durations are already validated.
 #[derive(Clone, Debug)]
-pub struct Candidacy {
+pub(crate) struct Candidacy {
     pub namespace: Str,
     /// Where the Lease is as long as none exists in `namespace`.
     pub(crate) own_namespace: Option<Str>,
@@ -128,13 +126,13 @@ pub struct Candidacy {
 
 /// The recording: its file, and its header.
 #[derive(Debug)]
-pub struct RecordingOptions {
+pub(crate) struct RecordingOptions {
     pub path: PathBuf,
     pub header: RecordingHeader,
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum DaemonError {
+pub(crate) enum DaemonError {
     #[error(transparent)]
     Connect(#[from] ConnectError),
     #[error("failed to start the runtime")]
@@ -163,13 +161,7 @@ struct ElectionHandle {
 }
 
 /// Runs until SIGTERM, SIGINT or the loss of the lease. Returns the hash of all decisions.
-pub fn run(scheduler: Scheduler, options: Options) -> Result<String, DaemonError> {
-    let connection = Connection::of_daemon(options.kubeconfig.clone(), None)?;
-    run_extended(scheduler, connection, options, None)
-}
-
-/// The same with any connection, and with extensions of the API server.
-pub(crate) fn run_extended(
+pub(crate) fn run(
     scheduler: Scheduler,
     connection: Connection,
     options: Options,

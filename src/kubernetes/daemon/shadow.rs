@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use crate::analysis::shadow::{Comparison, Outcome, Risk, Safer, Shadow};
+use crate::api::ObjectChange;
 use crate::cache::Cache;
 use crate::metrics;
 use crate::model::{Instant, Str, counted};
 use crate::placement::Topology;
-use crate::scheduler::{ObjectChange, Scheduler};
+use crate::scheduler::Scheduler;
 
 /// The least time between two summaries.
 const SUMMARY_EVERY: Duration = Duration::from_secs(30);

@@ -154,7 +154,7 @@ spec:
         storageClassName: fast, resources: { requests: { storage: 1Gi } } } } }
     - { name: cache, emptyDir: {} }
 ";
-    let made = ephemeral_claims(&read(text).pods[0]);
+    let made = api::creation::ephemeral_claims(&read(text).pods[0]);
     let [claim] = &made[..] else { panic!("{made:?}") };
     assert_eq!(claim.key(), PodKey::new("db", "sort-scratch"));
     let owner = claim.metadata.controller().unwrap();

@@ -24,7 +24,7 @@ pub(super) struct Dependencies<'a> {
 }
 
 impl<'a> Dependencies<'a> {
-    pub fn of(
+    pub(crate) fn of(
         view: &View<'a>,
         domains: &FailureDomains,
         client: &GroupStanding<'a>,

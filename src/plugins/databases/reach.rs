@@ -4,13 +4,13 @@ use crate::model::{Labels, NodeTerms, PodKey, Str};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, PodVolume, View};
 
 /// Returns the nodes in `nodes` that can access all existing volumes of the pod.
-pub fn reaching_claims_of(pod: &PodInfo, nodes: NodeSet, view: &View<'_>) -> NodeSet {
+pub(crate) fn reaching_claims_of(pod: &PodInfo, nodes: NodeSet, view: &View<'_>) -> NodeSet {
     let claims = pod.volumes.iter().filter_map(PodVolume::claim);
     reaching(nodes, claims.map(|(name, _)| name.clone()), &pod.key.namespace, view)
 }
 
 /// Whether the pod has an existing volume with a node affinity, which restricts its nodes.
-pub fn has_volume(pod: &PodInfo, view: &View<'_>) -> bool {
+pub(crate) fn has_volume(pod: &PodInfo, view: &View<'_>) -> bool {
     affinities(pod, view).next().is_some()
 }
 
@@ -58,7 +58,7 @@ fn affinities<'a>(pod: &'a PodInfo, view: &'a View<'_>) -> impl Iterator<Item = 
 
 /// Returns the nodes in `nodes` that can access the volumes of `claims`. Unbound claims are
 /// ignored.
-pub fn reaching(
+pub(crate) fn reaching(
     mut nodes: NodeSet,
     claims: impl Iterator<Item = Str>,
     namespace: &Str,

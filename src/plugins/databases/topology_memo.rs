@@ -14,7 +14,7 @@ struct FailureDomainArgs {
     infrastructure: Declaration,
 }
 
-pub fn of_args(args: &Value) -> Result<TopologyMemo, ArgsError> {
+pub(crate) fn of_args(args: &Value) -> Result<TopologyMemo, ArgsError> {
     let args: FailureDomainArgs = decode_args(args)?;
     let topology = Topology::new(&args.infrastructure)
         .map_err(|error| ArgsError::Decode(format!("infrastructure.{error}")))?;

@@ -13,12 +13,12 @@ use crate::snapshot::{NodeIndex, ResourceId, View};
 
 /// How many nodes are scored at a time: few enough that all columns of a block stay in the nearest
 /// cache, and enough for loops over them to be worth unrolling.
-pub const BLOCK_NODES: usize = 64;
+pub(crate) const BLOCK_NODES: usize = 64;
 
 /// A resource and its weight, as written in a plugin's arguments.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ResourceArgs {
+pub(crate) struct ResourceArgs {
     pub name: Str,
     /// A weight that is missing or 0 means 1.
     #[serde(default)]
@@ -27,14 +27,14 @@ pub struct ResourceArgs {
 
 /// A resource to score, with its validated weight.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ResourceSpec {
+pub(crate) struct ResourceSpec {
     pub name: Str,
     pub weight: i64,
 }
 
 /// How a score counts the CPU and memory of the pods on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Taken {
+pub(crate) enum Taken {
     /// Use the pods' requests as they are.
     Requested,
     /// Use the pods' requests, with a default for each container that has no request.
@@ -43,7 +43,7 @@ pub enum Taken {
 
 /// One resource to score: the pod's request, and the allocatable and used amounts of all nodes.
 #[derive(Debug)]
-pub struct ScoredResource<'a> {
+pub(crate) struct ScoredResource<'a> {
     /// The amount that the pod requests.
     pub request: i64,
     pub weight: i64,
@@ -52,12 +52,12 @@ pub struct ScoredResource<'a> {
 }
 
 /// One number for each node of a block. Entries after the block's last node are meaningless.
-pub type Lanes = [i64; BLOCK_NODES];
+pub(crate) type Lanes = [i64; BLOCK_NODES];
 
 /// The amounts of one resource on a block of nodes. They were checked to be neither negative nor
 /// too large for the fast path.
 #[derive(Clone, Copy, Debug)]
-pub struct Block<'a> {
+pub(crate) struct Block<'a> {
     /// The allocatable amount of each node, which is at least 1.
     pub capacity: &'a Lanes,
     /// The amount that the pods on each node request, without the pod that is being scored.
@@ -66,14 +66,14 @@ pub struct Block<'a> {
 
 /// Scratch space for the amounts of a block whose nodes do not have consecutive indices.
 #[derive(Clone, Debug)]
-pub struct BlockBuffer {
+pub(crate) struct BlockBuffer {
     capacity: Lanes,
     taken: Lanes,
 }
 
 /// Validates the configured resources and their weights. If none are configured, returns CPU and
 /// memory.
-pub fn specs(
+pub(crate) fn specs(
     resources: Option<Vec<ResourceArgs>>,
     field: &str,
     weight_max: i64,
@@ -104,7 +104,7 @@ pub fn specs(
 /// Returns the resources to score for a pod with these requests. Resources that the scheduler does
 /// not track are left out. Scalar resources, such as GPUs, are scored only if the pod requests
 /// them.
-pub fn scored<'a>(
+pub(crate) fn scored<'a>(
     specs: &[ResourceSpec],
     requests: &Resources,
     view: &'a View<'a>,
@@ -134,14 +134,14 @@ pub fn scored<'a>(
 impl ScoredResource<'_> {
     /// Returns the node's allocatable amount, and the amount that its pods request.
     #[inline]
-    pub fn at(&self, node: NodeIndex) -> (i64, i64) {
+    pub(crate) fn at(&self, node: NodeIndex) -> (i64, i64) {
         let at = |column: &[i64]| column.get(node.index()).copied().unwrap_or(0);
         (at(self.allocatable), at(&self.taken))
     }
 
     /// Reads the amounts of up to `BLOCK_NODES` nodes. Returns None if a node has no capacity, or
     /// if an amount or the pod's request is negative or at least `2^power`.
-    pub fn read<'a>(
+    pub(crate) fn read<'a>(
         &'a self,
         nodes: &[NodeIndex],
         power: u32,

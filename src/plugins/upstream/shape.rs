@@ -7,14 +7,14 @@ use crate::framework::ArgsError;
 /// One point of the function from utilization in per cent to a score from 0 to 10.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct ShapePoint {
+pub(crate) struct ShapePoint {
     pub utilization: i32,
     pub score: i32,
 }
 
 /// Scores from 0 to 100 for a utilization from 0 to 100 per cent.
 #[derive(Clone, Debug)]
-pub struct Shape {
+pub(crate) struct Shape {
     scores: Vec<f64>,
 }
 
@@ -24,7 +24,7 @@ const SHAPE_SCORE_MAX: i32 = 10;
 impl Shape {
     /// Connects the points with straight lines. The function is constant before the first point and
     /// after the last.
-    pub fn new(points: &[ShapePoint]) -> Self {
+    pub(crate) fn new(points: &[ShapePoint]) -> Self {
         // Points have scores from 0 to 10, but plugins score from 0 to 100.
         let points: Vec<(i32, i32)> = points
             .iter()
@@ -46,7 +46,7 @@ impl Shape {
         Self { scores: scores.collect() }
     }
 
-    pub fn at(&self, utilization: f64) -> f64 {
+    pub(crate) fn at(&self, utilization: f64) -> f64 {
         // The cast turns a negative utilization into 0, which has the same score.
         let place = utilization as usize;
         let last = self.scores.last();
@@ -56,7 +56,7 @@ impl Shape {
 
 /// Checks that there is at least one point, that utilization increases from point to point, and
 /// that all values are in range. `field` is the name of the list in error messages.
-pub fn validate_shape(points: &[ShapePoint], field: &str) -> Result<(), ArgsError> {
+pub(crate) fn validate_shape(points: &[ShapePoint], field: &str) -> Result<(), ArgsError> {
     if points.is_empty() {
         return Err(invalid(field.to_owned(), "[]", "one point or more"));
     }

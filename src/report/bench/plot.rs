@@ -32,7 +32,7 @@ struct Line<'a> {
 
 impl<'a> Plot<'a> {
     /// Starts a little before the first bad order, and ends with the shortest run.
-    pub fn of(cluster: &'a ClusterResults, strategies: &'a [String]) -> Self {
+    pub(crate) fn of(cluster: &'a ClusterResults, strategies: &'a [String]) -> Self {
         let runs = || cluster.runs.iter();
         let ends = runs().filter_map(|run| run.orders.last());
         let end = ends.map(|order| order.load_ppm.div_ceil(PPM_PER_PERCENT)).min().unwrap_or(100);

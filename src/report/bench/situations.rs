@@ -30,7 +30,7 @@ struct Counts {
 }
 
 impl SituationResults {
-    pub fn of(name: Situation, suite: &[ClusterResults], strategies: &[String]) -> Self {
+    pub(crate) fn of(name: Situation, suite: &[ClusterResults], strategies: &[String]) -> Self {
         let title = match name {
             Situation::PlainStatefulSets => "plain StatefulSets in zones",
             Situation::SeveralWorkloads => "several StatefulSets or own pods",
@@ -41,19 +41,19 @@ impl SituationResults {
         Self { name, title, results: results.collect() }
     }
 
-    pub fn bad_share(&self, strategy: &str) -> Option<Reading> {
+    pub(crate) fn bad_share(&self, strategy: &str) -> Option<Reading> {
         let counts = self.results.iter().find(|counts| counts.strategy == strategy)?;
         share(strategy, counts.bad_at_load, counts.safe_at_load)
     }
 
     /// Whether the first strategy leaves fewer or more databases bad than this one.
-    pub fn compared_with(&self, strategy: &str) -> Option<Ordering> {
+    pub(crate) fn compared_with(&self, strategy: &str) -> Option<Ordering> {
         let other = self.results.iter().find(|counts| counts.strategy == strategy)?;
         Some(self.results.first()?.compared_with(other))
     }
 
     /// For example `For racks, Quorate beats kube-scheduler, and ties with hard spread.`
-    pub fn sentence(&self) -> Option<String> {
+    pub(crate) fn sentence(&self) -> Option<String> {
         let (first, others) = self.results.split_first()?;
         let ours = self.bad_share(&first.strategy)?.label;
         let mut rivals: BTreeMap<&str, Vec<&String>> = BTreeMap::new();

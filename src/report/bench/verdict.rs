@@ -11,7 +11,7 @@ use crate::report::topic::grouped;
 use crate::sim::bench::ClusterResults;
 
 impl BenchReport {
-    pub fn verdict(&self) -> String {
+    pub(crate) fn verdict(&self) -> String {
         let situations = self.situations.iter().filter_map(SituationResults::sentence);
         let all = [self.headline()].into_iter().chain(situations).chain([self.capacity()]);
         Vec::from_iter(all).join(" ")

@@ -31,7 +31,7 @@ pub(crate) enum Refusal {
 
 /// Why it may. It is displayed as a clause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
-pub(crate) enum Doubt {
+pub enum Doubt {
     #[error("a ResourceQuota or another rule may refuse the next pod, and they cannot be listed")]
     Unread,
     #[error("Pod Security may refuse the next pod")]

@@ -47,28 +47,28 @@ use crate::snapshot::{ClaimDecision, PodInfo};
 
 /// The longest timeout for a call, because an admission webhook may take 30 s. Each unanswered
 /// binding of a pod quadruples the timeout of its next binding, up to this value.
-pub const ANSWER_MAX: Duration = Duration::from_secs(32);
+pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(32);
 /// How long to wait for the watch to confirm a successful binding before fetching the pod.
-pub const CONFIRM_DEADLINE: Duration = Duration::from_secs(30);
+pub(crate) const CONFIRM_DEADLINE: Duration = Duration::from_secs(30);
 /// How many resourceVersion conflicts in a row a binding may have before the pod goes back to the
 /// queue. Some controllers write to a pod many times a second.
-pub const CONFLICTS_MAX: u32 = 50;
+pub(crate) const CONFLICTS_MAX: u32 = 50;
 /// The pause after a 429 without `Retry-After`. Also the pause after a failed call to find out
 /// whether a pod is bound; that pause doubles with each further failure in a row.
-pub const RETRY_AFTER_DEFAULT: Duration = Duration::from_secs(1);
+pub(crate) const RETRY_AFTER_DEFAULT: Duration = Duration::from_secs(1);
 /// A longer `Retry-After` is shortened to this value.
-pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
+pub(crate) const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
 /// The longest pause between failed calls to find out whether a pod is bound, except after a 429.
 /// Short, so that bindings continue soon after the API server is back.
-pub const SETTLE_PAUSE_MAX: Duration = Duration::from_secs(4);
+pub(crate) const SETTLE_PAUSE_MAX: Duration = Duration::from_secs(4);
 
 /// How long an extender's answer stays valid for choosing a node or writing a claim. Deckhouse's
 /// extender keeps a reservation for 60 seconds, and a call can take 30.
-pub const ANSWER_AGE_MAX: Duration = Duration::from_secs(30);
+pub(crate) const ANSWER_AGE_MAX: Duration = Duration::from_secs(30);
 const TOO_LARGE: u16 = 413;
 
 /// The state of a binding, from the choice of a node until the watch reports the pod as bound.
-pub struct OpenBinding {
+pub(crate) struct OpenBinding {
     /// The pod as it was when its node was chosen.
     pub pod: Arc<PodInfo>,
     pub node: Str,
@@ -107,7 +107,7 @@ pub struct OpenBinding {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BindingState {
+pub(crate) enum BindingState {
     /// Nothing is sent until a hold protects the pod's room from other schedulers.
     Securing,
     /// Nothing has been sent yet. The binding may be waiting for a free call slot.
@@ -128,7 +128,7 @@ pub enum BindingState {
 
 /// The next action of a binding.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum BindingStep {
+pub(crate) enum BindingStep {
     /// Check the pod's claims, and send the writes that bind or provision their volumes.
     Prepare,
     /// Post as soon as a call slot is free, if the pod is unchanged and still fits on the node.
@@ -144,7 +144,7 @@ pub enum BindingStep {
 
 /// What to try again after a pause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Again {
+pub(crate) enum Again {
     Prepare,
     Post,
     Fence,
@@ -153,7 +153,7 @@ pub enum Again {
 
 /// When to retry a pod after its binding was rolled back.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Requeue {
+pub(crate) enum Requeue {
     /// At once: nothing was wrong with the pod.
     AtOnce,
     /// After a back-off.
@@ -170,7 +170,7 @@ pub enum Requeue {
 
 impl BindingState {
     /// Whether the binding is still finding out if an earlier POST has bound the pod.
-    pub fn is_in_doubt(&self) -> bool {
+    pub(crate) fn is_in_doubt(&self) -> bool {
         match self {
             Self::Fencing(_) | Self::Checking(_) => true,
             Self::Waiting { then, .. } => matches!(then, Again::Fence | Again::Check),
@@ -184,14 +184,14 @@ impl BindingState {
 
     /// Whether a POST has been sent, or is about to be, and may still bind the pod. Even after a
     /// 429, a proxy's copy of the POST may be carried out.
-    pub fn may_land(&self) -> bool {
+    pub(crate) fn may_land(&self) -> bool {
         let waits_after_post = matches!(self, Self::Waiting { then: Again::Post, .. });
         matches!(self, Self::Posting(_)) || waits_after_post || self.is_in_doubt()
     }
 }
 
 impl Again {
-    pub fn step(self) -> BindingStep {
+    pub(crate) fn step(self) -> BindingStep {
         match self {
             Self::Prepare => BindingStep::Prepare,
             Self::Post => BindingStep::Post,
@@ -204,7 +204,7 @@ impl Again {
 impl OpenBinding {
     /// Creates a binding without sending anything. `no_answer` is how many of the pod's previous
     /// bindings in a row got no answer.
-    pub fn new(
+    pub(crate) fn new(
         pod: Arc<PodInfo>,
         framework: Arc<Framework>,
         decision: Decision,
@@ -237,7 +237,7 @@ impl OpenBinding {
     }
 
     /// Whether the present state waits for the answer to this call.
-    pub fn awaits(&self, id: EffectId) -> bool {
+    pub(crate) fn awaits(&self, id: EffectId) -> bool {
         match self.state {
             BindingState::Fencing(fence) => fence == id && !planted(Bug::LoseFenceReply),
             BindingState::Posting(call) | BindingState::Checking(call) => call == id,
@@ -275,7 +275,7 @@ impl OpenBinding {
     }
 
     /// The step that is due now. Never a POST, because that also needs a free call slot.
-    pub fn due(&self, now: Instant) -> Option<BindingStep> {
+    pub(crate) fn due(&self, now: Instant) -> Option<BindingStep> {
         match self.state {
             BindingState::Preparing { until } => {
                 let is_due = until <= now || self.claims_changed;
@@ -296,7 +296,7 @@ impl OpenBinding {
 
     /// Returns the next step after the response to the binding's open call. `pod` is the pod in the
     /// response, if it has the same uid and no node.
-    pub fn on_reply(
+    pub(crate) fn on_reply(
         &mut self,
         outcome: &Outcome,
         message: &str,

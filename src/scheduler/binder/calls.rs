@@ -17,7 +17,7 @@ use crate::snapshot::{Extenders, PodInfo};
 
 /// Everything that the scheduler writes to the API server goes through here.
 #[derive(Debug, Default)]
-pub struct OpenCalls {
+pub(crate) struct OpenCalls {
     /// The schedulerNames of our profiles.
     pub(super) profiles: BTreeSet<Str>,
     /// The extenders in use. A pod that needs one gets an annotation when PodScheduled is patched.
@@ -33,7 +33,7 @@ pub struct OpenCalls {
 
 /// A call that has no answer yet.
 #[derive(Debug)]
-pub struct OpenCall {
+pub(crate) struct OpenCall {
     /// The uid of the pod that the call is about.
     pub pod: Str,
     /// The change that the call makes to a claim or a volume.
@@ -49,17 +49,17 @@ impl OpenCalls {
     }
 
     /// Sets the term for which this replica has the leader lease. None if it is not the leader.
-    pub fn set_term(&mut self, term: Option<Term>) {
+    pub(crate) fn set_term(&mut self, term: Option<Term>) {
         self.leadership = Leadership::Elected(term);
     }
 
     /// Whether this replica is the leader, or leader election is off. Only then does it schedule.
-    pub fn may_write(&self, now: Instant) -> bool {
+    pub(crate) fn may_write(&self, now: Instant) -> bool {
         self.leadership.may_write(now)
     }
 
     /// Queues a call about a pod, and tracks it as open until its reply arrives.
-    pub fn send(
+    pub(crate) fn send(
         &mut self,
         pod: &PodInfo,
         op: Op,
@@ -106,19 +106,19 @@ impl OpenCalls {
 
     /// Writes a SchedulingDelayed event. Its call id comes from a separate range, so that other
     /// calls keep their ids when replaying a run that was recorded without such events.
-    pub fn report_delay(&mut self, pod: &PodInfo, type_: &str, text: &str, now: Instant) {
+    pub(crate) fn report_delay(&mut self, pod: &PodInfo, type_: &str, text: &str, now: Instant) {
         std::mem::swap(&mut self.last_id, &mut self.last_delay_id);
         self.record(pod, type_, DELAYED, "Scheduling", text, now);
         std::mem::swap(&mut self.last_id, &mut self.last_delay_id);
     }
 
     /// Moves all queued API calls to `out`, for the caller to send.
-    pub fn hand_out(&mut self, out: &mut Vec<Effect>) {
+    pub(crate) fn hand_out(&mut self, out: &mut Vec<Effect>) {
         out.append(&mut self.outbox);
     }
 
     /// Removes and returns the call that `reply` answers. None for calls not from [`Self::send`].
-    pub fn end(&mut self, reply: &Reply, now: Instant) -> Option<OpenCall> {
+    pub(crate) fn end(&mut self, reply: &Reply, now: Instant) -> Option<OpenCall> {
         let call = self.open.remove(&reply.id)?;
         if let Outcome::Refused { code: 429, retry_after } = reply.outcome
             && !planted(Bug::IgnoreRetryAfter)

@@ -14,20 +14,20 @@ use crate::scheduler::effect::Credit;
 use crate::snapshot::PodInfo;
 
 /// The most open calls younger than `SLOW_AFTER`. More would not bind more pods per second.
-pub const CALLS_MAX: u32 = 32;
+pub(crate) const CALLS_MAX: u32 = 32;
 /// A call that is unanswered for this long is slow, and frees its slot for another call.
-pub const SLOW_AFTER: Duration = Duration::from_millis(250);
+pub(crate) const SLOW_AFTER: Duration = Duration::from_millis(250);
 /// The limit per namespace on open calls plus bindings of unknown outcome. Enough for full speed.
-pub const NAMESPACE_CALLS_MAX: u32 = 16;
+pub(crate) const NAMESPACE_CALLS_MAX: u32 = 16;
 /// The most open calls of one controller's pods. It leaves some for the rest of the namespace.
-pub const OWNER_CALLS_MAX: u32 = 12;
+pub(crate) const OWNER_CALLS_MAX: u32 = 12;
 /// Scheduling pauses while this many bindings have an unknown outcome. Only many namespaces
 /// together can reach this number, so reaching it means that the API server is not answering.
-pub const IN_DOUBT_MAX: u32 = 256;
+pub(crate) const IN_DOUBT_MAX: u32 = 256;
 
 /// The calls in flight, and how many more may start.
 #[derive(Debug, Default)]
-pub struct Load {
+pub(crate) struct Load {
     /// How many calls may start now.
     pub room: u32,
     /// When the next open call reaches the age `SLOW_AFTER`, so that another call may start.
@@ -49,24 +49,24 @@ struct Share {
 
 impl Load {
     /// Returns the pod's controller or namespace if it has reached its limit on open calls.
-    pub fn full_of(&self, pod: &PodInfo) -> Option<Origin> {
+    pub(crate) fn full_of(&self, pod: &PodInfo) -> Option<Origin> {
         Origin::of(pod).find(|origin| self.room_of(origin) == 0)
     }
 
     /// Counts a new call about a pod.
-    pub fn add(&mut self, pod: &PodInfo) {
+    pub(crate) fn add(&mut self, pod: &PodInfo) {
         self.room = self.room.saturating_sub(1);
         self.next_slow.get_or_insert(self.slow_at);
         self.count(Origin::of(pod), false);
     }
 
     /// How many more calls a namespace or controller may start.
-    pub fn room_of(&self, origin: &Origin) -> u32 {
+    pub(crate) fn room_of(&self, origin: &Origin) -> u32 {
         calls_max(origin).saturating_sub(self.share(origin).calls)
     }
 
     /// Whether slow calls and bindings of unknown outcome fill a namespace's or controller's limit.
-    pub fn is_stuck(&self, origin: &Origin) -> bool {
+    pub(crate) fn is_stuck(&self, origin: &Origin) -> bool {
         self.share(origin).late >= calls_max(origin)
     }
 
@@ -93,7 +93,7 @@ fn calls_max(origin: &Origin) -> u32 {
 
 impl Binder {
     /// Counts the open calls and the bindings of unknown outcome, and how many calls can start now.
-    pub fn load(&self, credit: Credit, now: Instant) -> Load {
+    pub(crate) fn load(&self, credit: Credit, now: Instant) -> Load {
         let mut load = Load { slow_at: now.plus(SLOW_AFTER), ..Load::default() };
         let mut quick = 0;
         for call in self.calls.open().filter(|call| !call.origins.is_empty()) {

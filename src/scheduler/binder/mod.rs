@@ -8,25 +8,25 @@
 //! The binder only reads the cache. It returns changes of the cache and the queue as an [`Update`],
 //! which the scheduler applies.
 
-pub mod binding;
+pub(crate) mod binding;
 mod bindings;
-pub mod calls;
+pub(crate) mod calls;
 mod claims;
 mod leadership;
-pub mod load;
+pub(crate) mod load;
 mod reports;
 mod steps;
 
 use std::collections::BTreeSet;
 
 use self::binding::{Again, BindingState, BindingStep, CONFIRM_DEADLINE};
-pub use self::binding::{OpenBinding, Requeue};
+pub(crate) use self::binding::{OpenBinding, Requeue};
 pub(super) use self::binding::{longer, pause_after};
 use self::bindings::Bindings;
 use self::calls::OpenCall;
-pub use self::calls::OpenCalls;
+pub(crate) use self::calls::OpenCalls;
 use self::claims::LostWrites;
-pub use self::load::Load;
+pub(crate) use self::load::Load;
 use super::effect::Outcome;
 use super::event::Reply;
 use crate::cache::Cache;
@@ -37,14 +37,14 @@ use crate::planted::{Bug, planted};
 use crate::snapshot::{PodInfo, View, Volumes};
 
 /// The bindings in progress, and their open calls to the API server.
-pub struct Binder {
+pub(crate) struct Binder {
     pub calls: OpenCalls,
     bindings: Bindings,
     lost_writes: LostWrites,
 }
 
 /// A change that the scheduler must make to its cache and queue after a step of a binding.
-pub enum Update {
+pub(crate) enum Update {
     /// Whether the pod is bound is unknown. `no_answer` is true if the binding POST got no reply.
     InDoubt { uid: Str, no_answer: bool },
     /// The binding was abandoned, so the room reserved for the pod is free again.
@@ -53,7 +53,7 @@ pub enum Update {
 
 impl Binder {
     /// A binder for the profiles with these schedulerNames.
-    pub fn new(profiles: BTreeSet<Str>) -> Self {
+    pub(crate) fn new(profiles: BTreeSet<Str>) -> Self {
         Self {
             calls: OpenCalls::new(profiles),
             bindings: Bindings::default(),
@@ -62,31 +62,36 @@ impl Binder {
     }
 
     /// Starts to bind a pod. The cache must already have reserved the pod's room on the node.
-    pub fn start(&mut self, binding: OpenBinding, cache: &Cache, now: Instant) -> Option<Update> {
+    pub(crate) fn start(
+        &mut self,
+        binding: OpenBinding,
+        cache: &Cache,
+        now: Instant,
+    ) -> Option<Update> {
         let uid = binding.pod.uid.clone();
         self.bindings.insert(binding);
         self.step(&uid, BindingStep::Prepare, cache, now)
     }
 
     /// Stores a binding, which starts as soon as the limits on open API calls allow it.
-    pub fn start_later(&mut self, binding: OpenBinding) {
+    pub(crate) fn start_later(&mut self, binding: OpenBinding) {
         self.bindings.insert(binding);
     }
 
     /// Stores a binding without starting it. Call [`Self::begin`] once a hold protects the room.
-    pub fn start_once_secured(&mut self, mut binding: OpenBinding) {
+    pub(crate) fn start_once_secured(&mut self, mut binding: OpenBinding) {
         binding.state = BindingState::Securing;
         self.bindings.insert(binding);
     }
 
     /// The pod's binding, if that binding is waiting for a hold to protect the pod's room.
-    pub fn securing(&self, uid: &str) -> Option<&OpenBinding> {
+    pub(crate) fn securing(&self, uid: &str) -> Option<&OpenBinding> {
         self.bindings.get(uid).filter(|binding| binding.state == BindingState::Securing)
     }
 
     /// Ends a binding's wait for a hold. As soon as the limits on open API calls allow, the binding
     /// checks that the pod still fits on the node, and starts.
-    pub fn begin(&mut self, uid: &str, now: Instant) {
+    pub(crate) fn begin(&mut self, uid: &str, now: Instant) {
         if let Some(binding) = self.bindings.get_mut(uid) {
             binding.state = BindingState::Reserved;
             binding.began_at = now;
@@ -94,13 +99,13 @@ impl Binder {
     }
 
     /// Notes that the extenders still accept the node of a binding.
-    pub fn note_accepted(&mut self, uid: &str, now: Instant) {
+    pub(crate) fn note_accepted(&mut self, uid: &str, now: Instant) {
         self.bindings.get_mut(uid).into_iter().for_each(|binding| binding.accepted_at = Some(now));
     }
 
     /// Handles the response to an API call. `pod` is the cache's current version of the pod in the
     /// response, or None if the response contained no pod.
-    pub fn on_reply(
+    pub(crate) fn on_reply(
         &mut self,
         call: &OpenCall,
         reply: &Reply,
@@ -133,7 +138,7 @@ impl Binder {
 
     /// The binding steps that are due, by pod uid: a pause has ended, claims need a check, or the
     /// watch is late in confirming a binding. POSTs are left to [`Self::due_posts`].
-    pub fn due(&mut self, now: Instant) -> Vec<(Str, BindingStep)> {
+    pub(crate) fn due(&mut self, now: Instant) -> Vec<(Str, BindingStep)> {
         self.bindings.tick(now);
         let due = self.bindings.awake();
         let due = due.filter_map(|binding| Some((binding.pod.uid.clone(), binding.due(now)?)));
@@ -141,7 +146,7 @@ impl Binder {
     }
 
     /// The uids of the pods whose bindings are to be posted now, within the limits on open calls.
-    pub fn due_posts(&self, load: &mut Load, now: Instant) -> Vec<Str> {
+    pub(crate) fn due_posts(&self, load: &mut Load, now: Instant) -> Vec<Str> {
         let mut due = Vec::new();
         for binding in self.bindings.awake() {
             let Some(until) = binding.post_due() else { continue };
@@ -155,7 +160,7 @@ impl Binder {
     }
 
     /// Carries out one step of a binding.
-    pub fn step(
+    pub(crate) fn step(
         &mut self,
         uid: &Str,
         step: BindingStep,
@@ -168,7 +173,7 @@ impl Binder {
     }
 
     /// Continues a binding if its node and claims still suit the pod, and abandons it otherwise.
-    pub fn post_again(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
+    pub(crate) fn post_again(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
         let binding = self.bindings.get_mut(uid)?;
         let requeue = binding.post_again(&mut self.calls, cache, now)?;
         self.give_up(uid, requeue, cache, now)
@@ -199,7 +204,7 @@ impl Binder {
     }
 
     /// Removes and returns a pod's binding, once the pod is seen to be bound to any node.
-    pub fn land(&mut self, pod: &PodInfo, now: Instant) -> Option<OpenBinding> {
+    pub(crate) fn land(&mut self, pod: &PodInfo, now: Instant) -> Option<OpenBinding> {
         let mut binding = self.bindings.remove(&pod.uid)?;
         if binding.node == pod.node_name {
             binding.report_scheduled(&mut self.calls, now);
@@ -208,7 +213,7 @@ impl Binder {
     }
 
     /// Gives up a binding that has not been posted yet, so that another pod can have the room.
-    pub fn give_way(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
+    pub(crate) fn give_way(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
         let binding = self.bindings.get(uid)?;
         let is_unposted = matches!(
             binding.state,
@@ -218,7 +223,10 @@ impl Binder {
     }
 
     /// The bindings to a node that have written nothing yet.
-    pub fn unstarted_on<'a>(&'a self, node: &'a str) -> impl Iterator<Item = &'a OpenBinding> {
+    pub(crate) fn unstarted_on<'a>(
+        &'a self,
+        node: &'a str,
+    ) -> impl Iterator<Item = &'a OpenBinding> {
         self.bindings.all().filter(move |binding| {
             *binding.node == *node
                 && matches!(binding.state, BindingState::Securing | BindingState::Reserved)
@@ -226,7 +234,7 @@ impl Binder {
     }
 
     /// Checks the node of an unstarted binding again, and abandons it if the pod no longer fits.
-    pub fn recheck(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
+    pub(crate) fn recheck(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
         let requeue = self.bindings.get(uid)?.recheck_place(cache)?;
         self.give_up(uid, requeue, cache, now)
     }
@@ -246,55 +254,55 @@ impl Binder {
     }
 
     /// Ends the binding of a pod that was deleted.
-    pub fn remove(&mut self, uid: &str) -> Option<OpenBinding> {
+    pub(crate) fn remove(&mut self, uid: &str) -> Option<OpenBinding> {
         self.bindings.remove(uid)
     }
 
     /// Whether a pod is being bound, and its binding must provision or bind a volume first.
-    pub fn orders_volume(&self, uid: &str) -> bool {
+    pub(crate) fn orders_volume(&self, uid: &str) -> bool {
         self.bindings.get(uid).is_some_and(|binding| !binding.claims.is_empty())
     }
 
-    pub fn get(&self, uid: &str) -> Option<&OpenBinding> {
+    pub(crate) fn get(&self, uid: &str) -> Option<&OpenBinding> {
         self.bindings.get(uid)
     }
 
-    pub fn has(&self, uid: &str) -> bool {
+    pub(crate) fn has(&self, uid: &str) -> bool {
         self.bindings.get(uid).is_some()
     }
 
-    pub fn uids(&self) -> impl Iterator<Item = &Str> {
+    pub(crate) fn uids(&self) -> impl Iterator<Item = &Str> {
         self.bindings.all().map(|binding| &binding.pod.uid)
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.bindings.len()
     }
 
     /// Wakes the bindings of the pods that use this claim, to check whether the claim is ready.
-    pub fn note_claim_changed(&mut self, claim: &PodKey) {
+    pub(crate) fn note_claim_changed(&mut self, claim: &PodKey) {
         self.bindings.note_claim_changed(claim);
     }
 
     /// How many bindings, and writes to claims or volumes, are unconfirmed but may yet take effect.
-    pub fn in_doubt(&self, volumes: &Volumes) -> usize {
+    pub(crate) fn in_doubt(&self, volumes: &Volumes) -> usize {
         let bindings = self.bindings.awake().filter(|binding| binding.state.may_land());
         bindings.count() + self.writes_in_doubt(volumes).count()
     }
 
     /// Whether a new API call is allowed now: a slot is free, and no pause after a 429 is running.
-    pub fn has_room(&self, load: &Load, now: Instant) -> bool {
+    pub(crate) fn has_room(&self, load: &Load, now: Instant) -> bool {
         load.room > 0 && self.calls.paused_until <= now
     }
 
     /// When the next API call is allowed, unless a reply frees a slot earlier. None if unknown.
-    pub fn next_room(&self, load: &Load, now: Instant) -> Option<Instant> {
+    pub(crate) fn next_room(&self, load: &Load, now: Instant) -> Option<Instant> {
         let next = if load.room > 0 { Some(now) } else { load.next_slow };
         next.map(|next| next.max(self.calls.paused_until))
     }
 
     /// When the next step of any binding is due, if no event arrives before.
-    pub fn next_wake(&self, load: &Load, now: Instant) -> Option<Instant> {
+    pub(crate) fn next_wake(&self, load: &Load, now: Instant) -> Option<Instant> {
         let next_room = self.next_room(load, now);
         let wakes = self.bindings.awake().filter_map(|binding| match binding.state {
             // A binding that waits for a free call slot or for the result of a write needs no

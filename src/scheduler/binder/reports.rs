@@ -12,7 +12,7 @@ use crate::snapshot::PodInfo;
 
 impl OpenCalls {
     /// Writes an event about a pod.
-    pub fn record(
+    pub(crate) fn record(
         &mut self,
         pod: &PodInfo,
         type_: &str,
@@ -36,12 +36,18 @@ impl OpenCalls {
         self.emit(Op::Record { note }, CALL_DEADLINE, now);
     }
 
-    pub fn warn(&mut self, pod: &PodInfo, reason: &str, text: &str, now: Instant) {
+    pub(crate) fn warn(&mut self, pod: &PodInfo, reason: &str, text: &str, now: Instant) {
         self.record(pod, "Warning", reason, "Scheduling", text, now);
     }
 
     /// Reports a scheduling failure in an event, and updates PodScheduled if its text differs.
-    pub fn report_failure(&mut self, pod: &PodInfo, reason: &str, message: &str, now: Instant) {
+    pub(crate) fn report_failure(
+        &mut self,
+        pod: &PodInfo,
+        reason: &str,
+        message: &str,
+        now: Instant,
+    ) {
         self.report_unscheduled(pod, reason, message, None, now);
     }
 
@@ -76,7 +82,7 @@ impl OpenCalls {
     }
 
     /// Sets the nominated node of a pod. An empty name clears the nomination.
-    pub fn nominate(&mut self, pod: &PodInfo, node: &Str, now: Instant) -> EffectId {
+    pub(crate) fn nominate(&mut self, pod: &PodInfo, node: &Str, now: Instant) -> EffectId {
         let op = Op::Nominate { pod: pod.key.clone(), uid: pod.uid.clone(), node: node.clone() };
         self.send(pod, op, CALL_DEADLINE, now)
     }

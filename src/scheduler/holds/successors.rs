@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use rustc_hash::FxHashMap;
 
+use crate::api::creation::REVISION;
 use crate::cache::{Cache, PodChange};
 use crate::groups::admission::NAMESPACE_LABEL;
 use crate::groups::predecessors;
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::Scheduler;
-use crate::snapshot::{PodInfo, REVISION};
+use crate::snapshot::PodInfo;
 
 /// A StatefulSet replaces a pod within this time, even if its controller gets a new leader.
 const OF_STATEFUL_SET_WITHIN: Duration = Duration::from_secs(30);

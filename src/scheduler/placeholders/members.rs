@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use super::NodeRequest;
 use super::asks::{Ask, Cause};
+use crate::api::Mode;
 use crate::api::hold::Purpose;
 use crate::api::wait::{NodeRefusal, WaitRecord};
 use crate::framework::Framework;
-use crate::groups::Mode;
 use crate::model::{Instant, Str};
 use crate::placement::{HOST, Units, levels_of};
 use crate::plugins::{reaching_claims_of, refused_by_required_levels};

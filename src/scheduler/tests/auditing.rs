@@ -1,8 +1,8 @@
 //! The audit as the scheduler does it: what a list shows against the cache.
 
 use super::*;
-use crate::scheduler::Audit;
 use crate::testing::storage::{claim, class, volume};
+use crate::watch::Audit;
 
 impl Cluster {
     /// An audit whose list shows these; what `meanwhile` does happens before its end.

@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::placement::{HOST, Topology, ZONE};
-use crate::scheduler::{GroupReasons, LevelReasons, Reasons};
+use crate::scheduler::Reasons;
+use crate::scheduler::reasons::{GroupReasons, LevelReasons};
 
 /// Three nodes of one zone each, and a scheduler that says why.
 fn explaining(says_why: bool) -> Cluster {

@@ -112,7 +112,8 @@ fn events_have_the_names_of_kube_scheduler() {
         let mut pod = plain().build();
         let name = pod.spec.containers[0].name.clone();
         let allocated_resources = Some(pod.spec.containers[0].resources.requests.clone());
-        let mut status = api::ContainerStatus { name, allocated_resources, ..Default::default() };
+        let mut status =
+            api::pod::ContainerStatus { name, allocated_resources, ..Default::default() };
         status.allocated_resources.as_mut().unwrap().insert("cpu".into(), cpu.parse().unwrap());
         pod.status.container_statuses = vec![status];
         pod

@@ -37,7 +37,7 @@ struct Pool {
 struct Drivers<'a>(BTreeMap<PodKey, &'a Str>);
 
 impl Load {
-    pub fn new(cluster: &Objects, plans: &Plans) -> Self {
+    pub(crate) fn new(cluster: &Objects, plans: &Plans) -> Self {
         let drivers = Drivers::new(cluster, plans);
         let mut any = NodeSet::default();
         plans.pools.iter().for_each(|nodes| any.union_with(nodes));
@@ -66,7 +66,7 @@ impl Load {
     }
 
     /// Adds an order, unless it would request more than its nodes have.
-    pub fn add(&mut self, plan: usize) -> bool {
+    pub(crate) fn add(&mut self, plan: usize) -> bool {
         let (requests, pools) = &self.plans[plan];
         let fits = pools.iter().all(|pool| self.pools[*pool].has_room(requests));
         if fits {
@@ -76,7 +76,7 @@ impl Load {
     }
 
     /// The requested share of the scarcest resource, on the nodes that databases can use.
-    pub fn ppm(&self) -> u64 {
+    pub(crate) fn ppm(&self) -> u64 {
         let Pool { allocatable, requested } = &self.pools[0];
         let shares = allocatable.iter().filter(|(_, amount)| **amount > 0.0);
         let shares = shares.map(|(resource, amount)| amount_of(requested, resource) / amount);

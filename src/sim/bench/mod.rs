@@ -78,7 +78,7 @@ pub(crate) struct OrderedDatabase {
 impl Bench {
     /// Takes the databases off the cluster. Other pending pods get their nodes first, by the rules
     /// of kube-scheduler.
-    pub fn new(
+    pub(crate) fn new(
         mut simulation: Simulation,
         load_percent: u64,
         registry: &Registry,
@@ -100,17 +100,17 @@ impl Bench {
         Ok(Self { simulation, plans, load, is_ordered: !first.is_empty(), load_percent })
     }
 
-    pub fn has_databases(&self) -> bool {
+    pub(crate) fn has_databases(&self) -> bool {
         !self.plans.all.is_empty()
     }
 
     /// The number of orders in one run with each of these seeds.
-    pub fn count_orders(&self, seeds: Range<u64>) -> usize {
+    pub(crate) fn count_orders(&self, seeds: Range<u64>) -> usize {
         seeds.map(|seed| self.orders(seed).len()).sum()
     }
 
     /// Runs on all cores. Calls `progress` with the number of orders that are done.
-    pub fn run(
+    pub(crate) fn run(
         &self,
         strategies: &[Contender],
         seeds: Range<u64>,

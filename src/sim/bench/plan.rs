@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::api::{self, Object, ObjectMeta, Objects};
 use crate::model::{PodKey, Str};
 use crate::placement::FailureDomains;
-use crate::sim::databases::{add_pods, picture_with};
+use crate::sim::databases::{add_pods, picture};
 use crate::sim::simulation::Simulation;
 use crate::sim::spread::{Database, Spread, owner};
 use crate::snapshot::{NodeIndex, NodeSet};
@@ -40,9 +40,9 @@ pub(super) struct Member {
 impl Plans {
     /// Takes the pending databases out of a simulation. Those of the `first` StatefulSets come
     /// first, and the others follow by name.
-    pub fn take(simulation: &mut Simulation, first: &[PodKey]) -> Self {
+    pub(crate) fn take(simulation: &mut Simulation, first: &[PodKey]) -> Self {
         let Simulation { objects, settings, topology, namespace, .. } = simulation;
-        let mut picture = picture_with(objects, objects.pods.iter(), &settings.presets);
+        let mut picture = picture(objects, objects.pods.iter(), &settings.presets);
         add_pods(&mut picture, objects.pods.iter().filter(|pod| pod.spec.node_name.is_empty()));
         let view = picture.view();
         let domains = FailureDomains::of(&view, topology);
@@ -136,7 +136,7 @@ impl Plans {
     }
 
     /// What a namespace needs before its first database of a later round.
-    pub fn namespace(&self, namespace: &Str, round: u32) -> Objects {
+    pub(crate) fn namespace(&self, namespace: &Str, round: u32) -> Objects {
         let mut objects = self.shared.get(namespace).cloned().unwrap_or_default();
         for own in &mut objects.namespaces {
             own.metadata.name = namespace_in(namespace, round);
@@ -151,12 +151,12 @@ impl Plans {
 
 impl Plan {
     /// The name of its copy in a round. In the first, it is the name in the input.
-    pub fn name(&self, round: u32) -> String {
+    pub(crate) fn name(&self, round: u32) -> String {
         format!("{}/{}", namespace_in(&self.namespace, round), self.cluster)
     }
 
     /// Its workloads and claims in a round, and its pods in the order of the members.
-    pub fn copy(&self, round: u32) -> (Objects, Vec<api::Pod>) {
+    pub(crate) fn copy(&self, round: u32) -> (Objects, Vec<api::Pod>) {
         let mut objects = self.objects.clone();
         let mut pods: Vec<api::Pod> = self.members.iter().map(|own| own.pod.clone()).collect();
         move_all(&mut objects.stateful_sets, round);

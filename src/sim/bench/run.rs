@@ -83,7 +83,7 @@ impl OrderState {
         }
     }
 
-    pub fn is_bad(self) -> bool {
+    pub(crate) fn is_bad(self) -> bool {
         self >= Self::Unsafe
     }
 }

@@ -50,11 +50,11 @@ pub(crate) enum Situation {
 }
 
 impl Situation {
-    pub const ALL: [Self; 4] =
+    pub(crate) const ALL: [Self; 4] =
         [Self::PlainStatefulSets, Self::SeveralWorkloads, Self::Racks, Self::RedisCluster];
 
     /// The situation of a database of the suite. `four-hosts` has neither zones nor racks.
-    pub fn of(cluster: &str, database: &str) -> Option<Self> {
+    pub(crate) fn of(cluster: &str, database: &str) -> Option<Self> {
         match (cluster, database.trim_start_matches("default/")) {
             ("four-hosts", _) => None,
             (_, "cache") => Some(Self::RedisCluster),

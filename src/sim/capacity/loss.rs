@@ -36,7 +36,10 @@ pub(crate) struct NodesAfterLoss {
 
 impl Planner<'_> {
     /// None if no lost pod needs a node.
-    pub fn nodes_after(&self, loss: &LostNodes) -> Result<Option<NodesAfterLoss>, SimulationError> {
+    pub(crate) fn nodes_after(
+        &self,
+        loss: &LostNodes,
+    ) -> Result<Option<NodesAfterLoss>, SimulationError> {
         let mut cluster = self.simulation.objects.clone();
         cluster.pods.retain(|pod| !loss.nodes.contains(&pod.spec.node_name) || is_replaced(pod));
         let mut lost: Vec<PodKey> = Vec::new();

@@ -92,7 +92,10 @@ impl Planner<'_> {
         Ok((trial, caveats))
     }
 
-    pub fn capacity(&self, template: &NewDatabase) -> Result<(Capacity, Caveats), SimulationError> {
+    pub(crate) fn capacity(
+        &self,
+        template: &NewDatabase,
+    ) -> Result<(Capacity, Caveats), SimulationError> {
         let (mut trial, caveats) = self.start()?;
         let zones = Zones::new(self, &trial.view())?;
         let mut capacity = Capacity::default();
@@ -130,7 +133,7 @@ impl Planner<'_> {
     }
 
     /// The nodes with which so many copies are placed safely.
-    pub fn nodes_for(
+    pub(crate) fn nodes_for(
         &self,
         template: &NewDatabase,
         count: usize,

@@ -90,7 +90,7 @@ impl NodePlan {
         })
     }
 
-    pub fn nodes(&self) -> usize {
+    pub(crate) fn nodes(&self) -> usize {
         self.add.iter().map(|new| new.count).sum()
     }
 }

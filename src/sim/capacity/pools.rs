@@ -35,7 +35,7 @@ pub(super) struct Pool<'a> {
 impl<'a> Pool<'a> {
     /// The pools of the usable nodes, those with the least wanted nodes first: the control plane,
     /// and then the smallest. Nodes differ also by the labels that these pods select.
-    pub fn all<'p>(
+    pub(crate) fn all<'p>(
         planner: &Planner<'a>,
         is_usable: impl Fn(&api::Node) -> bool,
         pods: impl Iterator<Item = &'p api::Pod>,
@@ -66,7 +66,7 @@ impl<'a> Pool<'a> {
     }
 
     /// Adds nodes with the drivers, the DaemonSets and the local disks of the template.
-    pub fn grow(&self, objects: &mut Objects, count: usize) {
+    pub(crate) fn grow(&self, objects: &mut Objects, count: usize) {
         let ObjectMeta { name: old, labels, .. } = &self.template.metadata;
         let is_old = |value: &Str| value == old || Some(value) == labels.get(HOST);
         let cluster = self.cluster;

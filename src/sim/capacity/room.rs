@@ -35,7 +35,7 @@ pub(super) struct Zones {
 }
 
 impl Zones {
-    pub fn new(planner: &Planner<'_>, view: &View<'_>) -> Result<Self, SimulationError> {
+    pub(crate) fn new(planner: &Planner<'_>, view: &View<'_>) -> Result<Self, SimulationError> {
         let mut nodes: BTreeMap<Str, NodeSet> = BTreeMap::new();
         for node in view.nodes().present().iter() {
             let zone = view.nodes().info(node).labels.get(ZONE).cloned();
@@ -47,7 +47,7 @@ impl Zones {
     }
 
     /// The room for the one of these pods that has the least in some zone.
-    pub fn room_for(&self, pods: &[api::Pod], view: &View<'_>) -> Vec<ZoneRoom> {
+    pub(crate) fn room_for(&self, pods: &[api::Pod], view: &View<'_>) -> Vec<ZoneRoom> {
         let kinds =
             pods.chunk_by(|one, other| one.metadata.controller() == other.metadata.controller());
         let rooms = kinds.filter_map(<[_]>::first).map(|pod| {

@@ -33,7 +33,7 @@ pub(crate) struct NewDatabase {
 
 impl NewDatabase {
     /// Reads a database, and adds to the cluster what all copies share.
-    pub fn read(
+    pub(crate) fn read(
         path: &Path,
         namespace: Option<&str>,
         simulation: &mut Simulation,

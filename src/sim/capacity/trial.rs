@@ -17,7 +17,7 @@ use crate::placement::{
     FailureDomains, Gap, GroupStanding, HOST, State, Stop, Stops, TopologyMemo,
 };
 use crate::scheduler::Event;
-use crate::sim::databases::{add_pods, picture_with};
+use crate::sim::databases::{add_pods, picture};
 use crate::sim::error::SimulationError;
 use crate::sim::input::immediate_claims;
 use crate::sim::simulation::{Simulation, Stage};
@@ -89,7 +89,7 @@ impl<'a> Trial<'a> {
     }
 
     /// The same with another scheduler.
-    pub fn with(
+    pub(crate) fn with(
         simulation: &'a Simulation,
         configuration: &EffectiveConfiguration,
         cluster: Objects,
@@ -100,36 +100,36 @@ impl<'a> Trial<'a> {
             simulation.stage(cluster, configuration, Strategy::Database, seed, registry)?;
         stage.world.run(|_| {});
         let pods = || stage.world.api.pods();
-        let judge = picture_with(&stage.objects, pods(), &simulation.settings.presets);
+        let judge = picture(&stage.objects, pods(), &simulation.settings.presets);
         let backlog = stage.world.scheduler.queue_lengths().unschedulable;
         Ok(Self { stage, judge, topology: TopologyMemo::new(simulation.topology.clone()), backlog })
     }
 
     /// How many pods were pending at the start.
-    pub fn pending_before(&self) -> usize {
+    pub(crate) fn pending_before(&self) -> usize {
         self.stage.pending.len()
     }
 
     /// The cluster as the scheduler sees it.
-    pub fn view(&self) -> View<'_> {
+    pub(crate) fn view(&self) -> View<'_> {
         self.stage.world.scheduler.cache().snapshot.view()
     }
 
     /// The cluster with its databases, as far as they have been judged.
-    pub fn picture(&self) -> View<'_> {
+    pub(crate) fn picture(&self) -> View<'_> {
         self.judge.view()
     }
 
-    pub fn domains(&self) -> Arc<FailureDomains> {
+    pub(crate) fn domains(&self) -> Arc<FailureDomains> {
         self.topology.domains(&self.judge.view())
     }
 
     /// Empty if the pod is pending or does not exist.
-    pub fn node_of(&self, pod: &PodKey) -> Str {
+    pub(crate) fn node_of(&self, pod: &PodKey) -> Str {
         self.stage.world.api.pod(pod).map(|pod| pod.spec.node_name.clone()).unwrap_or_default()
     }
 
-    pub fn groups_of(&self, pods: &[PodKey]) -> BTreeSet<GroupKey> {
+    pub(crate) fn groups_of(&self, pods: &[PodKey]) -> BTreeSet<GroupKey> {
         let view = self.judge.view();
         let pods = pods.iter().filter_map(|key| self.stage.world.api.pod(key));
         let memberships = pods.flat_map(|pod| view.memberships(&PodInfo::of_object(pod)));
@@ -137,16 +137,19 @@ impl<'a> Trial<'a> {
     }
 
     /// From now on, measures how long each decision takes.
-    pub fn time_decisions(&mut self) {
+    pub(crate) fn time_decisions(&mut self) {
         self.stage.world.decision_times = Some(Vec::new());
     }
 
-    pub fn take_decision_times(&mut self) -> Vec<Duration> {
+    pub(crate) fn take_decision_times(&mut self) -> Vec<Duration> {
         self.stage.world.decision_times.take().unwrap_or_default()
     }
 
     /// Creates the objects of a database, but for its pods. Returns these.
-    pub fn prepare(&mut self, mut objects: Objects) -> Result<Vec<api::Pod>, SimulationError> {
+    pub(crate) fn prepare(
+        &mut self,
+        mut objects: Objects,
+    ) -> Result<Vec<api::Pod>, SimulationError> {
         // With one empty uid, the pods of all copies would count as those of one controller.
         for set in &mut objects.stateful_sets {
             set.metadata.uid = format!("StatefulSet {}", set.key()).into();
@@ -158,7 +161,7 @@ impl<'a> Trial<'a> {
     }
 
     /// Creates objects, and makes their future pods ready for the scheduler.
-    pub fn create(&mut self, objects: Objects, pods: &mut [api::Pod]) {
+    pub(crate) fn create(&mut self, objects: Objects, pods: &mut [api::Pod]) {
         let Stage { world, objects: cluster, profile, .. } = &mut self.stage;
         let now = world.scheduler.time_of(world.now());
         for pod in pods {
@@ -180,7 +183,7 @@ impl<'a> Trial<'a> {
     }
 
     /// Lets the scheduler place pods, with all its waits. Returns whether each has got a node.
-    pub fn schedule(&mut self, pods: Vec<api::Pod>) -> bool {
+    pub(crate) fn schedule(&mut self, pods: Vec<api::Pod>) -> bool {
         let keys: Vec<PodKey> = pods.iter().map(Object::key).collect();
         pods.into_iter().for_each(|pod| self.stage.world.list_pod(pod));
         self.stage.world.run(|_| {});
@@ -188,7 +191,7 @@ impl<'a> Trial<'a> {
     }
 
     /// Places the pods of a new database, and judges it.
-    pub fn place(&mut self, pods: Vec<api::Pod>) -> Shortfall {
+    pub(crate) fn place(&mut self, pods: Vec<api::Pod>) -> Shortfall {
         let keys: Vec<PodKey> = pods.iter().map(Object::key).collect();
         self.schedule(pods);
         let (shortfall, requirements) = self.judge(&keys);
@@ -197,12 +200,12 @@ impl<'a> Trial<'a> {
     }
 
     /// Adds these pods to the [`Self::picture`].
-    pub fn show(&mut self, keys: &[PodKey]) {
+    pub(crate) fn show(&mut self, keys: &[PodKey]) {
         add_pods(&mut self.judge, keys.iter().filter_map(|key| self.stage.world.api.pod(key)));
     }
 
     /// Judges these pods and their databases. Also returns the number of their requirements.
-    pub fn judge(&mut self, keys: &[PodKey]) -> (Shortfall, usize) {
+    pub(crate) fn judge(&mut self, keys: &[PodKey]) -> (Shortfall, usize) {
         self.show(keys);
         let world = &self.stage.world;
         let pods = || keys.iter().filter_map(|key| world.api.pod(key));
@@ -273,7 +276,7 @@ impl Shortfall {
         }
     }
 
-    pub fn add(&mut self, other: Self) {
+    pub(crate) fn add(&mut self, other: Self) {
         self.pending += other.pending;
         self.stops += other.stops;
         self.stopped_by = self.stopped_by.take().or(other.stopped_by);
@@ -285,11 +288,11 @@ impl Shortfall {
     }
 
     /// Lower is better.
-    pub fn rank(&self) -> (usize, usize, bool, usize) {
+    pub(crate) fn rank(&self) -> (usize, usize, bool, usize) {
         (self.copies_left, self.pending, self.obstacle.is_some(), self.stops)
     }
 
-    pub fn is_none(&self) -> bool {
+    pub(crate) fn is_none(&self) -> bool {
         self.rank() == (0, 0, false, 0)
     }
 }

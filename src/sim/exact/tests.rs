@@ -41,7 +41,9 @@ fn set(name: &str, size: u32) -> impl Iterator<Item = Arc<PodInfo>> {
 
 /// The number of pods that do not fit, and the largest number of members of `a` in a rack.
 fn placed(mut picture: Snapshot, pods: &[Arc<PodInfo>]) -> (usize, usize) {
-    let left_out = place(&parity(), &mut picture, pods).unwrap();
+    let (left_out, is_proven) =
+        search(&parity(), &Topology::default(), &mut picture, pods).unwrap();
+    assert!(is_proven);
     let mut by_rack: BTreeMap<Str, usize> = BTreeMap::new();
     for (pod, node) in picture.pods() {
         if pod.key.name.starts_with("a-") {
@@ -69,7 +71,8 @@ fn it_places_all_pods_even_if_no_placement_survives() {
 #[test]
 fn a_problem_that_is_too_large_is_rejected() {
     let pods: Vec<_> = set("a", u32::try_from(PODS_MAX).unwrap() + 1).collect();
-    let refused = place(&parity(), &mut racks(&["x"], 1), &pods).unwrap_err();
+    let refused =
+        search(&parity(), &Topology::default(), &mut racks(&["x"], 1), &pods).unwrap_err();
     let expected = "compare: exact: 161 pods on 2 nodes are too many to search; expected at most \
                     160 on 32";
     assert_eq!(refused.to_string(), expected);

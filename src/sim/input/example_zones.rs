@@ -5,10 +5,10 @@ use std::slice;
 
 use serde_json::json;
 
+use crate::api::creation::admit;
 use crate::api::workload::WorkloadSpec;
 use crate::api::{self, Objects, requests};
 use crate::model::Str;
-use crate::offline::admission::admit;
 use crate::placement::{HOST, ZONE};
 
 const EXAMPLE_ZONES: [&str; 3] = ["a", "b", "c"];

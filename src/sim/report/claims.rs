@@ -49,7 +49,7 @@ impl ClaimsReport {
     }
 
     /// Whether there are no such claims.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.bound + self.pending == 0
     }
 }

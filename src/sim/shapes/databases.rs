@@ -43,7 +43,7 @@ pub(crate) struct DatabaseCluster {
 
 impl DatabaseCluster {
     /// The cluster at the start, and the members to place.
-    pub fn build(&self) -> (Objects, Vec<api::Pod>) {
+    pub(crate) fn build(&self) -> (Objects, Vec<api::Pod>) {
         let mut objects = Objects::default();
         let mut pending = Vec::new();
         let mut members_on = vec![0; self.nodes];

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::Simulation;
 use crate::framework::{Framework, ProfileError, Registry};
 use crate::sim::compare::StrategyResult;
-use crate::sim::databases::{Databases, add_pods, picture_with};
+use crate::sim::databases::{Databases, add_pods, picture};
 use crate::sim::error::SimulationError;
 use crate::sim::exact::{self, ExactError};
 use crate::sim::experiment::Run;
@@ -59,7 +59,7 @@ impl Simulation {
         storage.settle(&pods);
         storage.store_in(&mut objects);
 
-        let mut picture = picture_with(&objects, objects.pods.iter(), &self.settings.presets);
+        let mut picture = picture(&objects, objects.pods.iter(), &self.settings.presets);
         let infos: Vec<_> = pods.iter().map(|pod| Arc::new(PodInfo::of_object(pod))).collect();
         let filters = Framework::new(profile, registry)?;
         let (pending, is_proven) = exact::search(&filters, &self.topology, &mut picture, &infos)?;

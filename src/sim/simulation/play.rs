@@ -1,9 +1,9 @@
 //! One run of a simulation: the scheduler places the pending pods of a cluster.
 
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{RunProgress, Simulation};
+use crate::api::creation::admit;
 use crate::api::hold::HOLD;
 use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::api::wait::WaitRecord;
@@ -11,11 +11,10 @@ use crate::api::{self, Object, Objects};
 use crate::config::{Base, EffectiveConfiguration};
 use crate::framework::{ProfileError, Registry};
 use crate::model::{Instant, NO_SCHEDULE, PodKey, Str, Taint};
-use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::placement::FailureDomains;
 use crate::scheduler::{Event, Setup};
-use crate::sim::databases::{Databases, add_pods, picture_with};
+use crate::sim::databases::{Databases, add_pods, picture};
 use crate::sim::error::SimulationError;
 use crate::sim::experiment::Run;
 use crate::sim::input::immediate_claims;
@@ -103,11 +102,11 @@ impl Simulation {
         });
         let presets = &self.settings.presets;
         let count = |world: &SimulatedCluster| {
-            Databases::of(&picture_with(&objects, world.api.pods(), presets), &self.topology, seed)
+            Databases::of(&picture(&objects, world.api.pods(), presets), &self.topology, seed)
         };
         let steps = scaled.iter_mut().flat_map(|set| set.run(&mut world, count)).collect();
 
-        let mut picture = picture_with(&objects, world.api.pods(), presets);
+        let mut picture = picture(&objects, world.api.pods(), presets);
         self.select(&mut picture);
         let databases = Databases::of(&picture, &self.topology, seed);
         let mut report = RunReport::new(run, &world, &pending, &objects.replica_sets, databases);
@@ -119,7 +118,7 @@ impl Simulation {
 
         scaled.iter().for_each(|set| set.store_size(&mut objects));
         if !scaled.is_empty() {
-            picture = picture_with(&objects, world.api.pods(), presets);
+            picture = crate::sim::databases::picture(&objects, world.api.pods(), presets);
         }
         add_pods(&mut picture, world.api.pods().filter(|pod| pod.spec.node_name.is_empty()));
         self.select(&mut picture);
@@ -212,7 +211,7 @@ impl Simulation {
         if !strategy.adds_constraints() && !strategy.requires_level() {
             return;
         }
-        let mut picture = picture_with(objects, pods.iter(), &self.settings.presets);
+        let mut picture = picture(objects, pods.iter(), &self.settings.presets);
         add_pods(&mut picture, pods.iter().filter(|pod| pod.spec.node_name.is_empty()));
         let view = picture.view();
         let databases =

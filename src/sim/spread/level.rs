@@ -24,12 +24,12 @@ pub(super) struct Level {
 }
 
 impl Level {
-    pub fn even(&self) -> Self {
+    pub(crate) fn even(&self) -> Self {
         Self { max_skew: 1, is_enough: false, ..self.clone() }
     }
 
     /// The levels of a group on these nodes, the widest first.
-    pub fn all(
+    pub(crate) fn all(
         group: &GroupStanding<'_>,
         domains: &FailureDomains,
         usable: &NodeSet,

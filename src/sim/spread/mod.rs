@@ -51,7 +51,7 @@ type PodWithGroups<'a> = (&'a api::Pod, Vec<GroupKey>);
 
 impl Database {
     /// The databases among these pods, by name.
-    pub fn all<'a>(
+    pub(crate) fn all<'a>(
         pods: impl Iterator<Item = &'a api::Pod>,
         view: &View<'_>,
         domains: &FailureDomains,
@@ -135,19 +135,19 @@ fn missing_labels(pod: &api::Pod, usable: &NodeSet, view: &View<'_>) -> Vec<Str>
 impl Spread {
     /// The skew that is safe at one size can be too loose at another, so a database that is
     /// scaled needs the strictest one.
-    pub fn tighten(&mut self) {
+    pub(crate) fn tighten(&mut self) {
         self.levels.iter_mut().for_each(|level| *level = level.even());
     }
 
     /// For a timeline, in which any database may be scaled, and nodes are drained or removed.
-    pub fn lasting(mut self) -> Self {
+    pub(crate) fn lasting(mut self) -> Self {
         self.tighten();
         Self { nodes_may_fail: true, ..self }
     }
 
     /// Gives a member of the database with this number the constraints of a strategy. A soft
     /// constraint never replaces one that the pod has; a hard one does.
-    pub fn constrain(&self, pod: &mut api::Pod, strategy: Strategy, number: usize) {
+    pub(crate) fn constrain(&self, pod: &mut api::Pod, strategy: Strategy, number: usize) {
         if !strategy.adds_constraints() {
             return;
         }

@@ -22,7 +22,7 @@ pub(super) struct Rack {
 
 impl Rack {
     /// None unless the database declares racks. `usable` are the nodes of all its members.
-    pub fn of(
+    pub(crate) fn of(
         pod: &api::Pod,
         membership: &Membership,
         usable: &NodeSet,
@@ -45,13 +45,13 @@ impl Rack {
     }
 
     /// For a rack that has members on nodes already: a new choice of domains could exclude these.
-    pub fn unpinned(self) -> Self {
+    pub(crate) fn unpinned(self) -> Self {
         Self { domains: None, ..self }
     }
 
     /// Deals the domains out to the racks. Each database starts with another one, so that three
     /// racks fill four zones evenly.
-    pub fn pin(&self, pod: &mut api::Pod, number: usize) {
+    pub(crate) fn pin(&self, pod: &mut api::Pod, number: usize) {
         let Some((key, all)) = &self.domains else { return };
         let dealt = all.iter().cycle().skip(number % all.len()).take(all.len());
         let values = dealt.skip(self.position).step_by(self.racks).cloned().collect();

@@ -30,7 +30,7 @@ pub(crate) struct Sweep<'a> {
 }
 
 impl<'a> Sweep<'a> {
-    pub fn new(
+    pub(crate) fn new(
         simulation: &'a Simulation,
         strategies: Strategies<'a>,
         seeds: Range<u64>,
@@ -56,12 +56,12 @@ impl<'a> Sweep<'a> {
     }
 
     /// The number of runs in a shard.
-    pub fn len(&self, shard: Shard) -> usize {
+    pub(crate) fn len(&self, shard: Shard) -> usize {
         self.subject.runs_of(shard).count()
     }
 
     /// Plays a shard. Calls `progress` after each run.
-    pub fn run(
+    pub(crate) fn run(
         &self,
         shard: Shard,
         registry: &Registry,

@@ -35,7 +35,7 @@ pub fn labelled(ordinal: u32, labels: &[(&str, &str)]) -> PodBuilder {
 
 impl Site {
     /// The hosts are `a1`, `a2` and so on.
-    pub fn with_hosts(hosts: u32, size: u32, template: PodBuilder, policy: &str) -> Self {
+    pub(crate) fn with_hosts(hosts: u32, size: u32, template: PodBuilder, policy: &str) -> Self {
         let mut site = Self::new(None);
         site.remove_node("b1");
         (1..=hosts).for_each(|number| site.add_node(host(&format!("a{number}"), "8")));
@@ -48,7 +48,7 @@ impl Site {
     }
 
     /// A Cluster of CloudNativePG takes the place of the StatefulSet.
-    pub fn replace_set_by_cluster(&mut self, instances: u32) {
+    pub(crate) fn replace_set_by_cluster(&mut self, instances: u32) {
         let key = PodKey::new("default", "db");
         self.see(Event::Object(ObjectChange::deletion(Some(Kind::StatefulSet), key, "db".into())));
         let cluster = json!({

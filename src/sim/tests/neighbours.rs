@@ -18,7 +18,7 @@ pub struct Neighbours {
 }
 
 impl Neighbours {
-    pub fn observe(&mut self, event: &Event) {
+    pub(crate) fn observe(&mut self, event: &Event) {
         match event {
             Event::Object(ObjectChange::Node(Change::Upsert(node))) => {
                 self.nodes.insert(node.metadata.name.clone(), api::Node::clone(node));
@@ -29,20 +29,20 @@ impl Neighbours {
     }
 
     /// Pods end after one to four seconds, so the victims of one round do not end together.
-    pub fn stop(&mut self, pod: &api::Pod, now: Instant) {
+    pub(crate) fn stop(&mut self, pod: &api::Pod, now: Instant) {
         let end = now.plus(Duration::from_secs(1 + self.stopped % 4));
         self.stopped += 1;
         self.stopping.insert(pod.key(), (pod.metadata.uid.clone(), end));
     }
 
-    pub fn next_due(&self) -> Option<Instant> {
+    pub(crate) fn next_due(&self) -> Option<Instant> {
         self.stopping.values().map(|(_, end)| *end).min()
     }
 }
 
 impl Site {
     /// Deletes a pod of the default namespace, as a user does.
-    pub fn delete(&mut self, name: &str) {
+    pub(crate) fn delete(&mut self, name: &str) {
         let mut pod = self.api.pod(&PodKey::new("default", name)).unwrap().clone();
         pod.metadata.deletion_timestamp = Some(jiff::Timestamp::UNIX_EPOCH);
         self.neighbours.stop(&pod, self.now);

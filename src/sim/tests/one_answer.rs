@@ -7,9 +7,8 @@ use serde_json::json;
 
 use super::site::{MINUTE, Site, host, member, ready, web};
 use super::waiting::{expect_zone_c, fill_zone_c, third, two_members};
-use crate::analysis::audit::drain_with;
-use crate::analysis::audit::{Acceptances, AuditQuestion};
-use crate::analysis::explain::{ExplainQuestion, explain};
+use crate::analysis::audit::{Acceptances, AuditQuestion, drain};
+use crate::analysis::explain::{ClusterCopy, ExplainQuestion, explain};
 use crate::analysis::recovery::recovery;
 use crate::api::{Kind, Objects};
 use crate::config::EffectiveProfile;
@@ -221,16 +220,19 @@ fn simulate(objects: Objects) -> u32 {
 /// What `why` says about `db-2`.
 pub(super) fn advice_for_third(objects: &Objects) -> String {
     let (profile, framework) = profile(Placer::Database);
-    let explanation = explain(&ExplainQuestion {
-        framework: &framework,
-        profile: &profile,
-        view: &snapshot(objects).view(),
-        pod: objects.pods.iter().find(|pod| pod.metadata.name == "db-2").unwrap(),
-        node: None,
-        presets: &[],
-        objects,
-        has_volumes: true,
-    });
+    let explanation = explain(
+        &ExplainQuestion {
+            framework: &framework,
+            profile: &profile,
+            view: &snapshot(objects).view(),
+            pod: objects.pods.iter().find(|pod| pod.metadata.name == "db-2").unwrap(),
+            node: None,
+            presets: &[],
+            objects,
+            has_volumes: true,
+        },
+        &ClusterCopy::default(),
+    );
     format!("{:?}", explanation.unwrap().unblock)
 }
 
@@ -266,7 +268,7 @@ fn what_if(objects: &Objects, cause: Cause) -> Option<u32> {
             lost.unwrap().members[0].next.wait_seconds
         }
         _ => {
-            let found = drain_with(&question, Some(&quorate), &[node.into()], None).unwrap();
+            let found = drain(&question, Some(&quorate), &[node.into()], None).unwrap();
             found.waits.first().map(|wait| wait.seconds)
         }
     };

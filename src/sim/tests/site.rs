@@ -98,7 +98,7 @@ pub fn ready(pod: PodBuilder, is_ready: bool) -> PodBuilder {
 
 impl Site {
     /// The nodes `a1`, `a2` and `b1` have 8 CPUs. The StatefulSet `db` wants three members.
-    pub fn new(repair: Option<RepairSettings>) -> Self {
+    pub(crate) fn new(repair: Option<RepairSettings>) -> Self {
         let configuration = resolve(&Default::default(), &registry().catalog()).unwrap();
         let mut site = Self {
             api: ApiServer::default(),
@@ -130,7 +130,7 @@ impl Site {
         site
     }
 
-    pub fn scale(&mut self, replicas: u32) {
+    pub(crate) fn scale(&mut self, replicas: u32) {
         let set = json!({
             "metadata": {"name": "db", "namespace": "default", "uid": "db"},
             "spec": {"replicas": replicas, "template": member(0).build()},
@@ -138,7 +138,7 @@ impl Site {
         self.see_json(Some(Kind::StatefulSet), set);
     }
 
-    pub fn see(&mut self, event: Event) {
+    pub(crate) fn see(&mut self, event: Event) {
         match &event {
             Event::Object(ObjectChange::Move(Change::Upsert(object))) => {
                 self.moves.insert(object.key(), Move::clone(object));
@@ -157,28 +157,28 @@ impl Site {
         self.scheduler.observe(self.now, event);
     }
 
-    pub fn see_json(&mut self, kind: Option<Kind>, object: Value) {
+    pub(crate) fn see_json(&mut self, kind: Option<Kind>, object: Value) {
         self.see(Event::Object(ObjectChange::from_json(kind, &object.to_string()).unwrap()));
     }
 
-    pub fn add_node(&mut self, node: NodeBuilder) {
+    pub(crate) fn add_node(&mut self, node: NodeBuilder) {
         self.see(Event::upsert(node.build()));
     }
 
     /// Creates or changes a pod.
-    pub fn set(&mut self, pod: PodBuilder) {
+    pub(crate) fn set(&mut self, pod: PodBuilder) {
         let event = self.api.update(pod.build());
         self.see(event);
     }
 
-    pub fn add_policy(&mut self, mut spec: Value) {
+    pub(crate) fn add_policy(&mut self, mut spec: Value) {
         spec["selector"] = json!({"matchLabels": {"app.kubernetes.io/instance": "db"}});
         let policy = json!({"metadata": {"name": "db", "namespace": "default"}, "spec": spec});
         self.see_json(Some(Kind::PlacementPolicy), policy);
     }
 
     /// Adds the claim `data-N` with a volume that these zones reach, or all if there are none.
-    pub fn add_volume(&mut self, ordinal: u32, zones: &[&str]) {
+    pub(crate) fn add_volume(&mut self, ordinal: u32, zones: &[&str]) {
         let name = format!("data-{ordinal}");
         let mut disk = volume(&name).class("disks").of(&name, &name);
         if !zones.is_empty() {
@@ -190,7 +190,7 @@ impl Site {
     }
 
     /// Another replica takes over, and knows only the objects that exist now.
-    pub fn change_leader(&mut self) {
+    pub(crate) fn change_leader(&mut self) {
         self.scheduler =
             scheduler(&self.configuration, self.repair.clone(), self.placeholders.clone());
         self.scheduler.call_extenders();
@@ -200,14 +200,14 @@ impl Site {
     }
 
     /// With the placeholders that the chart has by default.
-    pub fn with_placeholders(mut self) -> Self {
+    pub(crate) fn with_placeholders(mut self) -> Self {
         self.placeholders = Setup::of_chart(0, start()).holds.unwrap().placeholders;
         self.change_leader();
         self
     }
 
     /// Cluster Autoscaler writes the status of its only group, which may have up to nine nodes.
-    pub fn show_group(&mut self, [min, ready, target]: [u32; 3]) {
+    pub(crate) fn show_group(&mut self, [min, ready, target]: [u32; 3]) {
         let status = format!(
             "autoscalerStatus: Running\nnodeGroups:\n- name: pool\n  health:\n    \
              nodeCounts:\n      registered:\n        ready: {ready}\n    \
@@ -217,12 +217,12 @@ impl Site {
         self.see_json(None, json!({"metadata": metadata, "data": {"status": status}}));
     }
 
-    pub fn ago(&self, minutes: u32) -> Option<Timestamp> {
+    pub(crate) fn ago(&self, minutes: u32) -> Option<Timestamp> {
         Some(later(start(), self.now.since(Instant::default())) - minutes * MINUTE)
     }
 
     /// A node of 8 CPUs has had this taint for so many minutes.
-    pub fn close(&mut self, name: &str, taint: &str, minutes: u32) {
+    pub(crate) fn close(&mut self, name: &str, taint: &str, minutes: u32) {
         let mut node = host(name, "8").taint(taint, "", "NoSchedule").build();
         node.spec.unschedulable = taint == CORDONED;
         node.spec.taint_times.extend(self.ago(minutes).map(|time| (taint.into(), time)));
@@ -230,7 +230,7 @@ impl Site {
     }
 
     /// What a command reads now.
-    pub fn dump(&self) -> Objects {
+    pub(crate) fn dump(&self) -> Objects {
         let mut objects = Objects::default();
         objects.read_at = self.ago(0);
         macro_rules! collect {
@@ -253,7 +253,7 @@ impl Site {
     }
 
     /// Lets time pass. No volume is ever provisioned.
-    pub fn pass(&mut self, time: Duration) {
+    pub(crate) fn pass(&mut self, time: Duration) {
         let end = self.now.plus(time);
         let mut turns = (self.now, 0);
         loop {
@@ -299,7 +299,7 @@ impl Site {
         }
     }
 
-    pub fn carry_out(&mut self, effect: &Effect) {
+    pub(crate) fn carry_out(&mut self, effect: &Effect) {
         if let Op::Repair(RepairOp::ReadLease { node }) = &effect.op {
             let renewed = if self.dead.contains(&&**node) { Instant::default() } else { self.now };
             let outcome = Outcome::Applied(Some(lease_version(renewed)));
@@ -327,12 +327,12 @@ impl Site {
         result.event.into_iter().for_each(|event| self.see(event));
     }
 
-    pub fn answer(&mut self, reply: Reply) {
+    pub(crate) fn answer(&mut self, reply: Reply) {
         self.scheduler.observe(self.now, Event::Reply(reply));
     }
 
     /// The node that a pod of the default namespace has or is about to get; empty if none.
-    pub fn node_of(&self, name: &str) -> Str {
+    pub(crate) fn node_of(&self, name: &str) -> Str {
         let cache = self.scheduler.cache();
         let uid = cache.uid_of(&PodKey::new("default", name));
         let node = uid.and_then(|uid| cache.snapshot.node_of(uid));
@@ -340,7 +340,7 @@ impl Site {
     }
 
     /// The names of the pods that Quorate has tried to evict or to preempt.
-    pub fn evicted(&self) -> Vec<&str> {
+    pub(crate) fn evicted(&self) -> Vec<&str> {
         let names = self.calls.iter().filter_map(|op| match op {
             Op::Repair(RepairOp::Evict { pod, .. }) | Op::MarkVictim { pod, .. } => {
                 Some(&*pod.name)
@@ -350,7 +350,7 @@ impl Site {
         names.collect()
     }
 
-    pub fn phases(&self) -> Vec<MovePhase> {
+    pub(crate) fn phases(&self) -> Vec<MovePhase> {
         let mut phases: Vec<_> = self.moves.values().map(|object| object.status.phase).collect();
         phases.sort();
         phases

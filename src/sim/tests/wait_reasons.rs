@@ -6,10 +6,10 @@ use serde_json::{Value, json};
 use super::repair::add_budget;
 use super::site::{MINUTE, START_SECONDS, Site, host, member, ready, web};
 use super::waiting::{expect_zone_c, fill_zone_c, minutes_waited, third, two_members};
-use crate::api::{self, CustomResource};
+use crate::api::{self, Change, CustomResource};
 use crate::model::{CORDONED, PodKey};
 use crate::placement::{HOST, ZONE};
-use crate::scheduler::{Change, Event, Outcome, RepairSettings, Reply};
+use crate::scheduler::{Event, Outcome, RepairSettings, Reply};
 use crate::testing::storage::claim;
 use crate::testing::{PodBuilder, node_term, requirement};
 

@@ -64,7 +64,7 @@ enum Wish {
 }
 
 impl<'a> Demand<'a> {
-    pub fn new(
+    pub(crate) fn new(
         script: &'a mut Script,
         rules: &'a mut Snapshot,
         file: &'a Path,
@@ -102,7 +102,11 @@ impl<'a> Demand<'a> {
         }
     }
 
-    pub fn draw(mut self, timeline: &Timeline, offers: &'a Offers) -> Result<(), SimulationError> {
+    pub(crate) fn draw(
+        mut self,
+        timeline: &Timeline,
+        offers: &'a Offers,
+    ) -> Result<(), SimulationError> {
         let nodes = self.script.cluster.nodes.len();
         let scaled = |count: u32| {
             let for_nodes = timeline.for_nodes.map_or(nodes, |nodes| nodes as usize);

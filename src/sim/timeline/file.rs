@@ -162,13 +162,13 @@ impl Default for Times {
 }
 
 impl Timeline {
-    pub fn read(file: &Path) -> Result<Self, ExperimentError> {
+    pub(crate) fn read(file: &Path) -> Result<Self, ExperimentError> {
         let timeline: Self = parse_document(&read_document(file)?, file)?;
         timeline.validate(file)?;
         Ok(timeline)
     }
 
-    pub fn duration(&self) -> Duration {
+    pub(crate) fn duration(&self) -> Duration {
         Duration::from_hours(24 * u64::from(self.days))
     }
 

@@ -28,10 +28,10 @@ use super::input::add_missing;
 use super::probe::Probe;
 use super::simulation::Simulation;
 use super::strategy::Contender;
+use crate::api::creation::admit;
 use crate::api::{self, ObjectMeta, Objects};
 use crate::framework::Registry;
 use crate::model::{Instant, quoted};
-use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::offline::input::read_snapshot;
 use crate::placement::FailureDomains;
@@ -56,7 +56,7 @@ pub(crate) struct Options {
 }
 
 impl<'a> Scenario<'a> {
-    pub fn read(
+    pub(crate) fn read(
         simulation: &'a Simulation,
         file: &Path,
         options: Options,
@@ -114,7 +114,7 @@ impl<'a> Scenario<'a> {
         Ok(Self { simulation, file: file.to_owned(), timeline, script, seed })
     }
 
-    pub fn days(&self) -> u32 {
+    pub(crate) fn days(&self) -> u32 {
         self.timeline.days
     }
 
@@ -130,7 +130,7 @@ impl<'a> Scenario<'a> {
     }
 
     /// Plays the timeline with one strategy. Calls `progress` after each day.
-    pub fn play(
+    pub(crate) fn play(
         &self,
         contender: &Contender,
         registry: &Registry,
@@ -161,12 +161,12 @@ impl<'a> Scenario<'a> {
     }
 
     /// The names of the members that the timeline has.
-    pub fn members(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn members(&self) -> impl Iterator<Item = String> {
         let members = self.script.replicas.iter().filter(|replica| replica.is_member());
         members.map(|member| member.pod.metadata.key().to_string())
     }
 
-    pub fn report(&self, compare: Vec<StrategyReport>) -> TimelineReport {
+    pub(crate) fn report(&self, compare: Vec<StrategyReport>) -> TimelineReport {
         let outages = self.script.events.iter().filter_map(|(at, event)| match event {
             Scripted::Outage { level, domain, duration } => Some(OutageReport {
                 level: level.clone(),

@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use super::file::Plan;
+use crate::api::creation::admit;
 use crate::api::decode::{Format, Objects, decode};
 use crate::api::{self, ObjectMeta, requests};
 use crate::model::{Resources, Str, quoted};
-use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::offline::input::read_text;
 use crate::sim::error::SimulationError;
@@ -22,7 +22,7 @@ pub(super) struct Offer {
 
 impl Offer {
     /// Reads the manifests of the plans in one section of a timeline.
-    pub fn read_all(
+    pub(crate) fn read_all(
         plans: &[Plan],
         file: &Path,
         section: &str,
@@ -86,7 +86,7 @@ impl Offer {
     }
 
     /// What the plan requests at this size.
-    pub fn requests_of(&self, replicas: u32) -> Resources {
+    pub(crate) fn requests_of(&self, replicas: u32) -> Resources {
         Resources {
             milli_cpu: self.requests.milli_cpu.saturating_mul(replicas.into()),
             memory: self.requests.memory.saturating_mul(replicas.into()),
@@ -95,7 +95,7 @@ impl Offer {
     }
 
     /// The objects and the pods of an instance in its own namespace.
-    pub fn instance(
+    pub(crate) fn instance(
         &self,
         namespace: &Str,
         replicas: u32,

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-use crate::analysis::audit::level_word;
+use crate::analysis::words;
+use crate::api::creation::claims_of_set;
 use crate::api::decode::Objects;
 use crate::api::{self, Object, ObjectChange};
 use crate::groups::{GroupKey, Membership, Presets};
 use crate::model::{Instant, PodKey, Str};
-use crate::offline::expand::claims_of_set;
 use crate::placement::{FailureDomains, Topology};
 use crate::sim::databases::add_pods;
 use crate::sim::spread::{Database, Spread};
@@ -107,7 +107,7 @@ pub(super) enum Scripted {
 
 impl Script {
     /// Starts a script with the pods that a cluster has.
-    pub fn new(cluster: Objects, pods: Vec<api::Pod>, rules: &mut Snapshot) -> Self {
+    pub(crate) fn new(cluster: Objects, pods: Vec<api::Pod>, rules: &mut Snapshot) -> Self {
         let mut by_owner: BTreeMap<_, Vec<api::Pod>> = BTreeMap::new();
         for pod in pods {
             let owner = pod.metadata.controller();
@@ -137,7 +137,7 @@ impl Script {
     }
 
     /// Adds a workload, and returns its position. `rules` knows the presets and the policies.
-    pub fn add(
+    pub(crate) fn add(
         &mut self,
         plan: Str,
         objects: &Objects,
@@ -184,7 +184,7 @@ impl Script {
     }
 
     /// Call this after the last workload. It judges each database at its largest size.
-    pub fn find_spreads(&mut self, mut rules: Snapshot, topology: &Topology) {
+    pub(crate) fn find_spreads(&mut self, mut rules: Snapshot, topology: &Topology) {
         let members = self.replicas.iter().filter(|it| it.is_member()).map(|it| &it.pod);
         add_pods(&mut rules, members.clone());
         let view = rules.view();
@@ -197,14 +197,14 @@ impl Script {
     }
 
     /// The node label of a level, which may be a word such as `zone`.
-    pub fn label_of(&self, level: &Str) -> Str {
+    pub(crate) fn label_of(&self, level: &Str) -> Str {
         let word = if level == "node" { "host" } else { level };
-        let named = self.levels.iter().find(|key| level_word(key) == word);
+        let named = self.levels.iter().find(|key| words::level(key) == word);
         named.filter(|_| self.domains(level).is_empty()).unwrap_or(level).clone()
     }
 
     /// The values of a label on the nodes.
-    pub fn domains(&self, level: &str) -> Vec<Str> {
+    pub(crate) fn domains(&self, level: &str) -> Vec<Str> {
         let values = self.cluster.nodes.iter().filter_map(|node| node.metadata.labels.get(level));
         let values: BTreeSet<&Str> = values.collect();
         values.into_iter().cloned().collect()
@@ -212,7 +212,7 @@ impl Script {
 }
 
 impl Replica {
-    pub fn is_member(&self) -> bool {
+    pub(crate) fn is_member(&self) -> bool {
         !self.memberships.is_empty()
     }
 }

@@ -10,7 +10,7 @@ use crate::snapshot::volumes::{BIND_COMPLETED, BOUND_BY_CONTROLLER, ClaimInfo, V
 
 /// What the controller does with a claim.
 #[derive(Debug, Default)]
-pub struct Look {
+pub(crate) struct Look {
     /// The watch events.
     pub events: Vec<Event>,
     /// A volume to create.
@@ -19,7 +19,7 @@ pub struct Look {
 
 impl Storage {
     /// Handles a claim as the controller does.
-    pub fn look_at(&mut self, key: &PodKey) -> Look {
+    pub(crate) fn look_at(&mut self, key: &PodKey) -> Look {
         let Some(claim) = self.claims.get(key).map(ClaimInfo::new) else {
             return Look::default();
         };
@@ -34,7 +34,7 @@ impl Storage {
     }
 
     /// The volume that must be created for a claim now, if any.
-    pub fn next_order(&self, key: &PodKey) -> Option<Order> {
+    pub(crate) fn next_order(&self, key: &PodKey) -> Option<Order> {
         let claim = self.claims.get(key).map(ClaimInfo::new)?;
         let waits = !claim.terminating && self.partner(&claim).is_none();
         self.order(&claim).filter(|_| waits)

@@ -19,15 +19,14 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use self::provisioner::Order;
+pub(crate) use self::provisioner::Order;
 use self::provisioner::ProvisioningFailure;
 use self::room::DriverPools;
+use crate::api::creation::{admit_claim, ephemeral_claims};
 use crate::api::decode::Objects;
-use crate::api::{self, Object};
+use crate::api::{self, Change, Object, ObjectChange};
 use crate::model::{Labels, PodKey, Quantity, Str};
-use crate::offline::admission::admit_claim;
-use crate::offline::expand::ephemeral_claims;
-use crate::scheduler::{Change, Event, ObjectChange};
+use crate::scheduler::Event;
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, VolumeInfo};
 use rustc_hash::FxHashMap;
 
@@ -69,7 +68,7 @@ struct StorageNode {
 
 /// A claim that had no volume when it was created.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClaimFate {
+pub(crate) struct ClaimFate {
     pub claim: PodKey,
     pub class: Str,
     /// Empty if it is pending.
@@ -83,7 +82,7 @@ pub struct ClaimFate {
 impl Storage {
     /// Takes the storage of a cluster, and adds the fields that controllers set and manifests do
     /// not have.
-    pub fn new(objects: &Objects) -> Self {
+    pub(crate) fn new(objects: &Objects) -> Self {
         let mut storage = Self {
             classes: objects.storage_classes.clone(),
             nodes: nodes(objects),
@@ -134,7 +133,7 @@ impl Storage {
     }
 
     /// The content of the first lists of claims, volumes and capacities.
-    pub fn list(&self) -> impl Iterator<Item = Event> {
+    pub(crate) fn list(&self) -> impl Iterator<Item = Event> {
         let volumes =
             self.volumes.values().map(|o| Event::Object(ObjectChange::PersistentVolume(upsert(o))));
         let claims = self
@@ -167,7 +166,7 @@ impl Storage {
     }
 
     /// Creates a claim. Fails if the name is in use.
-    pub fn create_claim(&mut self, mut claim: api::PersistentVolumeClaim) -> Option<Event> {
+    pub(crate) fn create_claim(&mut self, mut claim: api::PersistentVolumeClaim) -> Option<Event> {
         let key = claim.key();
         if self.claims.contains_key(&key) {
             return None;
@@ -183,12 +182,12 @@ impl Storage {
     }
 
     /// Sets the last used version.
-    pub fn resume_at(&mut self, revision: u64) {
+    pub(crate) fn resume_at(&mut self, revision: u64) {
         self.revision = revision;
     }
 
     /// Adds a node, or changes its labels.
-    pub fn set_node(&mut self, name: Str, labels: Labels) {
+    pub(crate) fn set_node(&mut self, name: Str, labels: Labels) {
         self.nodes.entry(name).or_default().labels = labels;
     }
 
@@ -200,38 +199,43 @@ impl Storage {
         }
     }
 
-    pub fn remove_node(&mut self, name: &str) {
+    pub(crate) fn remove_node(&mut self, name: &str) {
         self.nodes.remove(name);
     }
 
     /// Changes a claim in a way that does not affect its volume.
-    pub fn annotate_claim(&mut self, key: &PodKey, name: &str, value: &str) -> Option<Event> {
+    pub(crate) fn annotate_claim(
+        &mut self,
+        key: &PodKey,
+        name: &str,
+        value: &str,
+    ) -> Option<Event> {
         let mut claim = self.claims.get(key)?.clone();
         claim.metadata.annotations.insert(name.into(), value.into());
         Some(self.put_claim(claim))
     }
 
     /// The claims that are not bound.
-    pub fn unbound(&self) -> impl Iterator<Item = &PodKey> {
+    pub(crate) fn unbound(&self) -> impl Iterator<Item = &PodKey> {
         let open = |claim: &api::PersistentVolumeClaim| !ClaimInfo::new(claim).is_bound();
         self.claims.iter().filter(move |(_, claim)| open(claim)).map(|(key, _)| key)
     }
 
-    pub fn claim(&self, key: &PodKey) -> Option<&api::PersistentVolumeClaim> {
+    pub(crate) fn claim(&self, key: &PodKey) -> Option<&api::PersistentVolumeClaim> {
         self.claims.get(key)
     }
 
-    pub fn volume(&self, name: &str) -> Option<&api::PersistentVolume> {
+    pub(crate) fn volume(&self, name: &str) -> Option<&api::PersistentVolume> {
         self.volumes.get(name)
     }
 
     /// The number of failed attempts to create a volume.
-    pub fn failures(&self) -> usize {
+    pub(crate) fn failures(&self) -> usize {
         self.failures
     }
 
     /// The claims that had no volume when they were created.
-    pub fn fates(&self) -> impl Iterator<Item = ClaimFate> {
+    pub(crate) fn fates(&self) -> impl Iterator<Item = ClaimFate> {
         let claims = self.newcomers.iter().filter_map(|key| self.claims.get(key));
         claims.map(|claim| {
             let claim = ClaimInfo::new(claim);

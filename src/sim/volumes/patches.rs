@@ -11,7 +11,7 @@ use crate::snapshot::volumes::{BOUND_BY_CONTROLLER, SELECTED_NODE};
 impl Storage {
     /// Carries out a write. Returns the new version and the watch event, which is missing if
     /// nothing has changed, or the code of the error.
-    pub fn apply(&mut self, write: &Write) -> Result<(Str, Option<Event>), u16> {
+    pub(crate) fn apply(&mut self, write: &Write) -> Result<(Str, Option<Event>), u16> {
         match write {
             Write::SelectNode { claim, uid, resource_version, node } => {
                 let old = self.claims.get(claim).ok_or(404_u16)?;

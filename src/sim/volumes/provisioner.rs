@@ -22,7 +22,7 @@ const STORAGE: &str = "storage";
 
 /// A volume to create.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Order {
+pub(crate) struct Order {
     pub claim: PodKey,
     /// The uid of the claim.
     pub uid: Str,
@@ -69,7 +69,7 @@ impl Storage {
     }
 
     /// Completes a volume.
-    pub fn fill(&mut self, order: &Order) -> Vec<Event> {
+    pub(crate) fn fill(&mut self, order: &Order) -> Vec<Event> {
         let open = self
             .claims
             .get(&order.claim)
@@ -95,7 +95,7 @@ impl Storage {
     }
 
     /// Fails to create a volume, as if there was not enough storage.
-    pub fn refuse(&mut self, order: &Order) -> Vec<Event> {
+    pub(crate) fn refuse(&mut self, order: &Order) -> Vec<Event> {
         let Some(claim) = self.claims.get(&order.claim).map(ClaimInfo::new) else {
             return Vec::new();
         };

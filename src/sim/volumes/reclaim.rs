@@ -4,8 +4,9 @@ use jiff::Timestamp;
 
 use super::Storage;
 use crate::api;
+use crate::api::{Change, ObjectChange};
 use crate::model::{PodKey, Str};
-use crate::scheduler::{Change, Event, ObjectChange};
+use crate::scheduler::Event;
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
 
 /// The reclaim policy that deletes a volume with its claim. It is the default of StorageClasses.
@@ -13,7 +14,7 @@ const DELETE: &str = "Delete";
 
 impl Storage {
     /// Deletes a claim. It stays while a pod on a node uses it.
-    pub fn doom_claim(&mut self, key: &PodKey) -> Option<Event> {
+    pub(crate) fn doom_claim(&mut self, key: &PodKey) -> Option<Event> {
         let mut claim = self.claims.get(key)?.clone();
         if claim.metadata.deletion_timestamp.is_some() {
             return None;
@@ -23,14 +24,14 @@ impl Storage {
     }
 
     /// Deletes a volume. A bound volume is protected.
-    pub fn delete_volume(&mut self, name: &str) -> Option<Event> {
+    pub(crate) fn delete_volume(&mut self, name: &str) -> Option<Event> {
         let volume = self.volumes.get(name).filter(|volume| &*volume.status.phase != "Bound")?;
         Some(self.remove_volume(&volume.clone()))
     }
 
     /// Deletes a claim that no pod uses. Its volume is deleted, or kept without being available to
     /// others.
-    pub fn delete_claim(&mut self, key: &PodKey) -> Vec<Event> {
+    pub(crate) fn delete_claim(&mut self, key: &PodKey) -> Vec<Event> {
         let Some(claim) = self.claims.remove(key) else {
             return Vec::new();
         };

@@ -6,9 +6,9 @@ use rustc_hash::FxHashMap;
 
 use super::Storage;
 use crate::api;
-use crate::api::Object;
+use crate::api::{Object, ObjectChange};
 use crate::model::{Labels, PodKey, Quantity, Str};
-use crate::scheduler::{Event, ObjectChange};
+use crate::scheduler::Event;
 use crate::snapshot::volumes::CapacityInfo;
 
 type Label = (Str, Str);
@@ -99,12 +99,12 @@ impl StoragePool {
 
 impl Storage {
     /// Whether the published values are outdated.
-    pub fn room_is_outdated(&self) -> bool {
+    pub(crate) fn room_is_outdated(&self) -> bool {
         self.room.changed.iter().any(|key| self.room.pools[key].is_outdated())
     }
 
     /// Publishes the free storage, with an error of this many bytes.
-    pub fn publish_room(&mut self, error: i64) -> Vec<Event> {
+    pub(crate) fn publish_room(&mut self, error: i64) -> Vec<Event> {
         let mut pools = std::mem::take(&mut self.room.pools);
         let events = std::mem::take(&mut self.room.changed).into_iter().filter_map(|key| {
             let pool = pools.get_mut(&key).filter(|pool| pool.is_outdated())?;

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use super::{SimulatedCluster, SimulatedEvent};
 use crate::api;
+use crate::api::creation::ephemeral_claims;
 use crate::api::decode::Objects;
 use crate::model::{Instant, PodKey};
-use crate::offline::expand::ephemeral_claims;
 use crate::scheduler::Event;
 use crate::sim::volumes::{Order, Storage};
 
@@ -16,7 +16,7 @@ const POLL: Duration = Duration::from_secs(60);
 
 impl SimulatedCluster {
     /// Adds claims and volumes before the scheduler starts.
-    pub fn list_storage(&mut self, objects: &Objects) {
+    pub(crate) fn list_storage(&mut self, objects: &Objects) {
         self.api.storage = Storage::new(objects);
         let events: Vec<Event> = self.api.storage.list().collect();
         events.into_iter().for_each(|event| self.list(event));
@@ -70,7 +70,7 @@ impl SimulatedCluster {
     }
 
     /// Creates the claim of a StatefulSet's new pod, unless it exists.
-    pub fn create_claim(&mut self, claim: api::PersistentVolumeClaim) {
+    pub(crate) fn create_claim(&mut self, claim: api::PersistentVolumeClaim) {
         let event = self.api.storage.create_claim(claim);
         self.watched(event);
     }
@@ -84,7 +84,7 @@ impl SimulatedCluster {
     }
 
     /// Deletes a claim that no pod uses.
-    pub fn delete_claim(&mut self, claim: &PodKey) {
+    pub(crate) fn delete_claim(&mut self, claim: &PodKey) {
         for event in self.api.storage.delete_claim(claim) {
             self.watched(Some(event));
         }

@@ -24,18 +24,21 @@ pub(super) struct Controllers {
 impl Controllers {
     /// Returns `owner`, its controller, and so on up to the topmost known controller. The list has
     /// at most `DEPTH_MAX` entries.
-    pub fn above<'a>(&'a self, owner: Option<&'a OwnerReference>) -> Vec<&'a OwnerReference> {
+    pub(crate) fn above<'a>(
+        &'a self,
+        owner: Option<&'a OwnerReference>,
+    ) -> Vec<&'a OwnerReference> {
         let next = |owner: &&'a OwnerReference| self.parents.get(&owner.uid);
         std::iter::successors(owner, next).take(DEPTH_MAX).collect()
     }
 
-    pub fn parent(&self, uid: &Str) -> Option<&OwnerReference> {
+    pub(crate) fn parent(&self, uid: &Str) -> Option<&OwnerReference> {
         self.parents.get(uid)
     }
 
     /// Returns this uid and the uids of all objects that its object controls, directly or
     /// indirectly.
-    pub fn below(&self, uid: &Str) -> Vec<Str> {
+    pub(crate) fn below(&self, uid: &Str) -> Vec<Str> {
         let mut found = vec![uid.clone()];
         let mut next = 0;
         while let Some(children) = found.get(next).map(|uid| self.children.get(uid)) {
@@ -48,7 +51,7 @@ impl Controllers {
     }
 
     /// Records the controller of an object. Returns whether the controller has changed.
-    pub fn set(&mut self, object: &ObjectMeta) -> bool {
+    pub(crate) fn set(&mut self, object: &ObjectMeta) -> bool {
         let controller = object.controller().filter(|owner| !owner.uid.is_empty());
         if object.uid.is_empty() || self.parents.get(&object.uid) == controller {
             return false;
@@ -63,7 +66,7 @@ impl Controllers {
     }
 
     /// Forgets the controller of an object. Returns whether the object had one.
-    pub fn remove(&mut self, uid: &Str) -> bool {
+    pub(crate) fn remove(&mut self, uid: &Str) -> bool {
         let Some(controller) = self.parents.remove(uid) else {
             return false;
         };

@@ -26,18 +26,18 @@ impl Families {
     /// StatefulSets. `ties` are properties that they can have in common, such as a Service. The
     /// first one that several StatefulSets in the namespace share decides. Returns None if none is
     /// shared.
-    pub fn of<'a>(&self, namespace: &Str, ties: &'a [Tie]) -> Option<&'a Family> {
+    pub(crate) fn of<'a>(&self, namespace: &Str, ties: &'a [Tie]) -> Option<&'a Family> {
         let is_shared = |tie: &&Tie| {
             self.tied.get(&(namespace.clone(), (*tie).clone())).is_some_and(|sets| sets.len() > 1)
         };
         ties.iter().find(is_shared).map(|tie| &tie.family)
     }
 
-    pub fn of_orphans(&self, set: &PodKey) -> Option<&[Tie]> {
+    pub(crate) fn of_orphans(&self, set: &PodKey) -> Option<&[Tie]> {
         self.of_orphans.get(set).map(Vec::as_slice)
     }
 
-    pub fn set_of_orphans(&mut self, set: &PodKey, ties: Vec<Tie>) {
+    pub(crate) fn set_of_orphans(&mut self, set: &PodKey, ties: Vec<Tie>) {
         if self.of_orphans(set).unwrap_or_default() == ties {
             return;
         }
@@ -50,7 +50,7 @@ impl Families {
         }
     }
 
-    pub fn add(&mut self, set: &PodKey, uid: &Str, ties: &[Tie]) {
+    pub(crate) fn add(&mut self, set: &PodKey, uid: &Str, ties: &[Tie]) {
         for tie in ties {
             let sets = self.tied.entry((set.namespace.clone(), tie.clone())).or_default();
             if sets.len() == 1 {
@@ -63,7 +63,7 @@ impl Families {
         }
     }
 
-    pub fn remove(&mut self, set: &PodKey, uid: &Str, ties: &[Tie]) {
+    pub(crate) fn remove(&mut self, set: &PodKey, uid: &Str, ties: &[Tie]) {
         for tie in ties {
             let key = (set.namespace.clone(), tie.clone());
             let Some(sets) = self.tied.get_mut(&key) else { continue };
@@ -80,7 +80,7 @@ impl Families {
 
     /// Returns and clears the uids of the StatefulSets whose pods may now belong to different
     /// groups.
-    pub fn take_changed(&mut self) -> Vec<Str> {
+    pub(crate) fn take_changed(&mut self) -> Vec<Str> {
         std::mem::take(&mut self.changed)
     }
 }

@@ -7,7 +7,7 @@ use crate::snapshot::node_set::NodeIndex;
 /// Groups with more members than this are ignored when pairs of hosts are counted. Such a group
 /// links nearly all hosts anyway, and its pairs would take more memory than those of all other
 /// groups.
-pub const SHARING_MAX: usize = 64;
+pub(crate) const SHARING_MAX: usize = 64;
 
 /// For each host, the other hosts that have members of the same groups, each with the number of
 /// such pairs of members.
@@ -18,32 +18,36 @@ pub(super) struct Peers {
 
 impl Peers {
     /// Whether some group of at most [`SHARING_MAX`] members has members on both hosts.
-    pub fn share(&self, one: NodeIndex, other: NodeIndex) -> bool {
+    pub(crate) fn share(&self, one: NodeIndex, other: NodeIndex) -> bool {
         self.of_host.get(one.index()).is_some_and(|peers| peers.contains_key(&other))
     }
 
     /// Returns the other hosts that have members of the same groups as `host`, in no particular
     /// order. Groups with more than [`SHARING_MAX`] members are ignored.
-    pub fn of(&self, host: NodeIndex) -> impl Iterator<Item = NodeIndex> {
+    pub(crate) fn of(&self, host: NodeIndex) -> impl Iterator<Item = NodeIndex> {
         self.of_host.get(host.index()).into_iter().flat_map(|peers| peers.keys().copied())
     }
 
     /// The number of other hosts that have members of the same groups as `host`. Groups with more
     /// than [`SHARING_MAX`] members are ignored.
     #[inline]
-    pub fn width(&self, host: NodeIndex) -> usize {
+    pub(crate) fn width(&self, host: NodeIndex) -> usize {
         self.of_host.get(host.index()).map_or(0, FxHashMap::len)
     }
 
     /// Records that a member was placed on `host`. `others` are the hosts of the other members of
     /// its group.
-    pub fn come(&mut self, host: NodeIndex, others: impl ExactSizeIterator<Item = NodeIndex>) {
+    pub(crate) fn come(
+        &mut self,
+        host: NodeIndex,
+        others: impl ExactSizeIterator<Item = NodeIndex>,
+    ) {
         self.change(host, others, true);
     }
 
     /// Records that a member has left `host`. `others` are the hosts of the other members of its
     /// group.
-    pub fn go(&mut self, host: NodeIndex, others: impl ExactSizeIterator<Item = NodeIndex>) {
+    pub(crate) fn go(&mut self, host: NodeIndex, others: impl ExactSizeIterator<Item = NodeIndex>) {
         self.change(host, others, false);
     }
 

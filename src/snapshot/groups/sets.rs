@@ -79,7 +79,7 @@ pub struct Replica<'a> {
 
 impl Set {
     /// Reads a StatefulSet. Returns None if it has no pod template.
-    pub fn new(set: &api::StatefulSet) -> Option<Self> {
+    pub(crate) fn new(set: &api::StatefulSet) -> Option<Self> {
         let template = set.spec.template.as_ref()?;
         let made = set.spec.volume_claim_templates.iter();
         let made = made.map(|claim| ClaimName::Template(claim.metadata.name.clone()));
@@ -125,7 +125,7 @@ impl Set {
     }
 
     /// Whether both versions of a StatefulSet ask for the same pods, and accept the same.
-    pub fn asks_as(&self, other: &Self) -> bool {
+    pub(crate) fn asks_as(&self, other: &Self) -> bool {
         let asked =
             |set: &Self| (set.replicas, set.first, set.restarts_in_turn, set.starts_in_order);
         asked(self) == asked(other)
@@ -143,12 +143,12 @@ impl Set {
     }
 
     /// Whether the StatefulSet's pods mount any PersistentVolumeClaim.
-    pub fn has_claims(&self) -> bool {
+    pub(crate) fn has_claims(&self) -> bool {
         !self.claims.is_empty()
     }
 
     /// Whether the StatefulSet has a volume claim template with this name.
-    pub fn makes_claims(&self, template: &str) -> bool {
+    pub(crate) fn makes_claims(&self, template: &str) -> bool {
         self.claims
             .iter()
             .any(|claim| matches!(claim, ClaimName::Template(own) if **own == *template))
@@ -175,19 +175,19 @@ impl Set {
     }
 
     /// Whether the StatefulSet asks for the pod with this ordinal.
-    pub fn has_ordinal(&self, ordinal: u32) -> bool {
+    pub(crate) fn has_ordinal(&self, ordinal: u32) -> bool {
         ordinal.checked_sub(self.first).is_some_and(|position| position < self.replicas)
     }
 
     /// Returns the name of the pod at a position, counted from 0. `name` is the name of the
     /// StatefulSet.
-    pub fn pod(&self, name: &str, position: u32) -> String {
+    pub(crate) fn pod(&self, name: &str, position: u32) -> String {
         format!("{name}-{}", self.first.saturating_add(position))
     }
 
     /// Returns the pods of this StatefulSet that belong to the group `key`, each with the given
     /// rack.
-    pub fn pods<'a>(
+    pub(crate) fn pods<'a>(
         &'a self,
         name: &'a Str,
         key: &GroupKey,
@@ -243,6 +243,6 @@ impl<'a> Replica<'a> {
 }
 
 /// How many pods a StatefulSet asks for.
-pub fn replicas(set: &api::StatefulSet) -> u32 {
+pub(crate) fn replicas(set: &api::StatefulSet) -> u32 {
     u32::try_from(set.spec.replicas.unwrap_or(1)).unwrap_or(0)
 }

@@ -273,10 +273,6 @@ impl NodeAttached {
         self.0.get(driver).map_or(0, FxHashMap::len)
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
     /// How many pods of the node use the volume.
     pub fn pods(&self, id: &VolumeId) -> u32 {
         self.holders(id).pods

@@ -7,9 +7,9 @@ use crate::groups::Claimed;
 use crate::model::{Labels, PodKey, Quantity, Selector, SelectorError, Str};
 
 /// The annotation which shows that the binding of a claim is complete.
-pub const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
+pub(crate) const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
 /// The annotation of a claim that names the node for which its volume is to be provisioned.
-pub const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
+pub(crate) const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 const FILESYSTEM: &str = "Filesystem";
 const STORAGE: &str = "storage";
 

@@ -25,19 +25,19 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::assumed::Assumed;
 use self::attached::Attached;
-pub use self::attached::{NodeAttached, VolumeId};
+pub(crate) use self::attached::{NodeAttached, VolumeId};
 use self::capacities::Capacities;
 pub(super) use self::capacities::Reach;
 pub(crate) use self::capacities::{FreeCapacity, FreeStorage};
-pub use self::claim::{BIND_COMPLETED, ClaimInfo, SELECTED_NODE};
-pub use self::decision::ClaimDecision;
+pub use self::claim::ClaimInfo;
+pub(crate) use self::claim::{BIND_COMPLETED, SELECTED_NODE};
+pub(crate) use self::decision::ClaimDecision;
 use self::disks::Disks;
 use self::places::Places;
-pub use self::storage::{AttachmentInfo, CapacityInfo, ClassInfo, DriverInfo, NodeDrivers};
-pub use self::view::VolumesView;
-pub use self::volume::{BOUND_BY_CONTROLLER, VolumeInfo, VolumeSource};
-pub use super::in_tree::{InTree, InTreePlugin};
-pub use super::pod_volumes::{Disk, Exclusive, PodVolume};
+pub(crate) use self::storage::{AttachmentInfo, CapacityInfo, ClassInfo, DriverInfo, NodeDrivers};
+pub(crate) use self::view::VolumesView;
+pub(crate) use self::volume::{BOUND_BY_CONTROLLER, VolumeInfo, VolumeSource};
+pub(crate) use super::pod_volumes::{Exclusive, PodVolume};
 use super::{NodeIndex, PodInfo};
 use crate::model::{Instant, PodKey, Quantity, Str};
 use crate::planted::{Bug, planted};
@@ -168,11 +168,6 @@ impl Volumes {
     /// Returns the CSI drivers of a node and their limits, from its CSINode.
     pub fn node(&self, name: &str) -> Option<&Arc<NodeDrivers>> {
         self.nodes.get(name)
-    }
-
-    /// Returns the decisions about the claims of a pod that is being bound.
-    pub fn decisions(&self, pod: &str) -> &[ClaimDecision] {
-        self.assumed.decisions(pod)
     }
 
     /// Adds or updates a claim. Returns its previous version, if any.

@@ -143,13 +143,6 @@ impl CapacityInfo {
         self.topology.as_ref().is_some_and(|topology| topology.matches(labels))
     }
 
-    /// Returns one label, with its value, that a node must have to reach this storage. Returns None
-    /// if the topology requires no exact value.
-    pub fn demanded_label(&self) -> Option<(&Str, &[Str])> {
-        let (key, value) = self.topology.as_ref()?.equalities().next()?;
-        Some((key, std::slice::from_ref(value)))
-    }
-
     /// Returns the largest possible volume in bytes: the maximum volume size, or else the capacity.
     /// Returns None if the driver publishes neither.
     pub fn limit(&self) -> Option<i64> {

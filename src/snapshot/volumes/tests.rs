@@ -7,10 +7,11 @@ use std::sync::Arc;
 use proptest::prelude::*;
 
 use super::{
-    AttachmentInfo, CapacityInfo, ClaimDecision, ClaimInfo, ClassInfo, InTree, VolumeId, VolumeInfo,
+    AttachmentInfo, CapacityInfo, ClaimDecision, ClaimInfo, ClassInfo, VolumeId, VolumeInfo,
 };
 use crate::api;
 use crate::model::{PodKey, Str};
+use crate::snapshot::in_tree::InTree;
 use crate::snapshot::{NodeInfo, Overlay, PodInfo, Snapshot};
 use crate::testing::storage::{capacity, claim, class, volume};
 use crate::testing::{node, pod};

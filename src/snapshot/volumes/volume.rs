@@ -7,7 +7,7 @@ use crate::model::{Labels, NodeTerms, PodKey, Quantity, Str, is_label_of_host};
 use crate::snapshot::in_tree::InTree;
 
 /// The annotation which shows that a controller, and not a user, chose the claim of a volume.
-pub const BOUND_BY_CONTROLLER: &str = "pv.kubernetes.io/bound-by-controller";
+pub(crate) const BOUND_BY_CONTROLLER: &str = "pv.kubernetes.io/bound-by-controller";
 
 /// The reclaim policy of volumes that stay when their claims are deleted.
 const RETAIN: &str = "Retain";

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{Node, Pod};
-use quorate::placement::ZONE;
+use quorate::internal::placement::ZONE;
 use serde_json::json;
 
 use crate::command::{Answer, program};

@@ -4,8 +4,9 @@ use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-use quorate::plugins::registry;
-use quorate::sim::simulation::Simulation;
+use quorate::internal::plugins::registry;
+use quorate::internal::sim::input::Input as SimulationInput;
+use quorate::internal::sim::simulation::Simulation;
 use serde_json::{Value, json};
 
 use super::case::{Case, Expected, Input, cluster};
@@ -121,10 +122,12 @@ pub fn check_program(group: &str, number: usize, case: &Case) -> Result<(), Stri
 
 fn report(files: &Files) -> Result<Value, String> {
     let registry = registry();
-    let simulation = match &files.experiment {
-        Some(experiment) => Simulation::of_experiment(experiment, &registry),
-        None => Simulation::of_snapshot(&files.snapshot(), files.config.as_deref(), 0, &registry),
+    let input = match &files.experiment {
+        Some(experiment) => SimulationInput::of_experiment(experiment, &[]),
+        None => SimulationInput::read(&[files.snapshot()], true),
     };
+    let config = files.config.as_deref().filter(|_| files.experiment.is_none());
+    let simulation = input.and_then(|input| Simulation::of_input(input, config, &registry));
     let report = simulation.and_then(|simulation| simulation.run(&registry, |_, _| {}));
     match report {
         Ok(report) => Ok(serde_json::to_value(report).unwrap()),

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use quorate::config::{Base, Point, load};
-use quorate::framework::{
+use quorate::internal::config::{Base, Point, load};
+use quorate::internal::framework::{
     BindPlugin, Binding, ClusterEvent, Code, Filter, Hint, Instance, PreEnqueuePlugin, Prepared,
     QueueSortPlugin, ReadyFilter, Refusals, Registration, Registry, Score, SetPlugin, Status,
     decode_args,
 };
-use quorate::model::{Instant, Str};
-use quorate::plugins::registry;
-use quorate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use quorate::internal::model::{Instant, Str};
+use quorate::internal::plugins::registry;
+use quorate::internal::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -123,7 +123,7 @@ fn check_with(case: &PluginCase, plugins: &Registry, config: &str) -> Result<(),
 }
 
 impl Odd {
-    fn new(args: &Value) -> Result<Self, quorate::framework::ArgsError> {
+    fn new(args: &Value) -> Result<Self, quorate::internal::framework::ArgsError> {
         Ok(Self { behaviour: decode_args(args)?, calls: AtomicU64::new(0) })
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use quorate::metrics;
+use quorate::internal::metrics;
 use serde_json::Value;
 
 use super::objects;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use quorate::placement::RACK;
+use quorate::internal::placement::RACK;
 use serde_json::json;
 
 use super::prometheus;

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
 
-use quorate::groups::admission::{self, Stamp};
-use quorate::groups::{Catalogue, built_in};
-use quorate::placement::ZONE;
+use quorate::internal::groups::admission::{self, Stamp};
+use quorate::internal::groups::{Catalogue, built_in};
+use quorate::internal::placement::ZONE;
 use serde_json::{Value, json};
 
 use super::{check_generated, objects};

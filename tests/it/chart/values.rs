@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use quorate::api::{Kind, Need};
+use quorate::internal::api::{Kind, Need};
 use serde_json::{Value, json};
 
 use super::{CHART, added_flags, helm, objects, pod_spec, template};

@@ -11,7 +11,7 @@ use std::path::Path;
 use std::process::{Command, Output};
 use std::sync::LazyLock;
 
-use quorate::groups::file;
+use quorate::internal::groups::file;
 use serde_json::Value;
 use xxhash_rust::xxh3::xxh3_64;
 

@@ -100,10 +100,10 @@ pub fn quorate() -> Command {
 pub fn run_as_quorate() -> Option<ExitCode> {
     let mut arguments = std::env::args_os().skip(1);
     arguments.next().filter(|first| first == "quorate")?;
-    let cli = quorate::cli::Cli::parse_from(std::env::args_os().skip(1));
-    Some(cli.run().unwrap_or_else(|error| {
+    let cli = quorate::internal::cli::Cli::parse_from(std::env::args_os().skip(1));
+    Some(cli.run(&quorate::plugin::registry()).unwrap_or_else(|error| {
         eprintln!("quorate: {error:#}");
-        ExitCode::from(quorate::cli::BAD_INPUT)
+        ExitCode::from(quorate::internal::cli::BAD_INPUT)
     }))
 }
 

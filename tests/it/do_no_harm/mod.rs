@@ -11,18 +11,19 @@ mod world;
 
 use std::ops::Range;
 
-use quorate::analysis::audit::{Acceptances, AuditQuestion, audit};
-use quorate::analysis::explain::{ExplainQuestion, explain};
-use quorate::analysis::plan::{PlanQuestion, Schedulers, plan};
-use quorate::api::{Format, decode};
-use quorate::config::EffectiveProfile;
-use quorate::framework::Framework;
-use quorate::groups::{Catalogue, Preset, built_in};
-use quorate::placement::Topology;
-use quorate::plugins::registry;
-use quorate::sim::placer::{Placer, PlacerSettings};
-use quorate::snapshot::{Overlay, Snapshot};
-use quorate::steps::Step;
+use quorate::internal::analysis::audit::{Acceptances, AuditQuestion, audit};
+use quorate::internal::analysis::explain::{ClusterCopy, ExplainQuestion, explain};
+use quorate::internal::analysis::plan::{PlanQuestion, plan};
+use quorate::internal::api::{Format, decode};
+use quorate::internal::config::EffectiveProfile;
+use quorate::internal::framework::Framework;
+use quorate::internal::groups::{Catalogue, Preset, built_in};
+use quorate::internal::moves::Schedulers;
+use quorate::internal::placement::Topology;
+use quorate::internal::plugins::registry;
+use quorate::internal::sim::placer::{Placer, PlacerSettings};
+use quorate::internal::snapshot::{Overlay, Snapshot};
+use quorate::internal::steps::Step;
 use serde_json::{Value, json};
 
 use self::user::{Harm, User};
@@ -237,7 +238,7 @@ impl Adviser {
 
         let schedulers = Schedulers { kube_scheduler: framework, quorate };
         let question = PlanQuestion { view, schedulers, topology, presets, pods, namespace: None };
-        let plan = plan(&question, &mut load());
+        let (plan, _) = plan(&question, &mut load(), false);
         let moves = plan.moves.into_iter().flat_map(|moved| moved.steps);
         add(
             "plan",
@@ -249,16 +250,19 @@ impl Adviser {
         for mut pod in pods.iter().filter(|pod| pod.metadata.name.starts_with("db")).cloned() {
             let node = std::mem::take(&mut pod.spec.node_name);
             let removed = [pod.metadata.uid.clone()].into();
-            let report = explain(&ExplainQuestion {
-                framework,
-                profile,
-                presets,
-                objects,
-                view: &view.with(Overlay { removed, ..Overlay::default() }),
-                pod: &pod,
-                node: Some(&node).filter(|node| !node.is_empty()),
-                has_volumes: true,
-            });
+            let report = explain(
+                &ExplainQuestion {
+                    framework,
+                    profile,
+                    presets,
+                    objects,
+                    view: &view.with(Overlay { removed, ..Overlay::default() }),
+                    pod: &pod,
+                    node: Some(&node).filter(|node| !node.is_empty()),
+                    has_volumes: true,
+                },
+                &ClusterCopy::default(),
+            );
             report.unwrap().unblock.iter().for_each(|change| add("why", &change.steps));
         }
         advice

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use quorate::api::{Format, Move, decode};
-use quorate::config::resolve;
-use quorate::model::Instant;
-use quorate::plugins::registry;
-use quorate::scheduler::{Credit, Event, Op, RepairOp, RepairSettings, Scheduler};
+use quorate::internal::api::{Format, Move, decode};
+use quorate::internal::config::resolve;
+use quorate::internal::model::Instant;
+use quorate::internal::plugins::registry;
+use quorate::internal::scheduler::{Credit, Event, Op, RepairOp, RepairSettings, Scheduler};
 use serde_json::json;
 
 use super::user::Harm;

@@ -4,7 +4,7 @@ mod planted;
 
 use std::ops::Range;
 
-use quorate::faults::FAULTS;
+use quorate::internal::faults::FAULTS;
 use serde_json::Value;
 
 use crate::command::json;

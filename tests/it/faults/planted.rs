@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate::planted::Bug;
+use quorate::internal::planted::Bug;
 
 use super::{check_holds, simulate};
 

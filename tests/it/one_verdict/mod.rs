@@ -9,11 +9,11 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::ops::Range;
 
-use quorate::analysis::policy_status::{figures, status};
-use quorate::api::{Format, decode};
-use quorate::groups::built_in_catalogue;
-use quorate::placement::{FailureDomains, Topology};
-use quorate::snapshot::Snapshot;
+use quorate::internal::analysis::policy_status::{figures, status};
+use quorate::internal::api::{Format, decode};
+use quorate::internal::groups::built_in_catalogue;
+use quorate::internal::placement::{FailureDomains, Topology};
+use quorate::internal::snapshot::Snapshot;
 use serde_json::{Value, json};
 
 use self::placements::Placement;

@@ -1,7 +1,8 @@
 //! The page of a large cluster answers at once.
 
-use quorate::placement::map::{Database, Host, Map, PlacedMember, StoppingDomains};
-use quorate::report::page::HtmlPage;
+use quorate::internal::placement::map::{Database, Host, Map, PlacedMember, StoppingDomains};
+use quorate::internal::report::Invocation;
+use quorate::internal::report::page::HtmlPage;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 
@@ -27,7 +28,7 @@ const CLICKS: u64 = 20;
 #[ignore = "needs Chromium"]
 fn a_large_cluster_is_drawn_and_answers_at_once() {
     let mut browser = Browser::start("large");
-    let file = write("large", &HtmlPage::new("Large", "", &large(), &[]));
+    let file = write("large", &HtmlPage::new("Large", "", &large(), &[], &Invocation::plain()));
     browser.open(&file, "", 1600);
     browser.reload_and_count();
     let load = browser.take_steps();
@@ -105,7 +106,8 @@ fn database(number: usize, places: [usize; MEMBERS], hosts: &[Host]) -> Database
 fn the_advice_for_a_large_cluster_starts_on_the_third_screen() {
     let mut browser = Browser::start("advice");
     let findings = super::Cluster::case(super::CASES[1]).audit(&[]).findings;
-    let file = write("advice", &HtmlPage::new("Large", "", &large(), &findings));
+    let file =
+        write("advice", &HtmlPage::new("Large", "", &large(), &findings, &Invocation::plain()));
     for width in [400, 1280] {
         browser.open(&file, "", width);
         let top = browser.value("document.getElementById('findings').offsetTop").as_f64().unwrap();

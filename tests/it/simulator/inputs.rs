@@ -3,8 +3,8 @@
 use std::fs;
 use std::io::{self, Write};
 
-use quorate::sim::experiment::Experiment;
-use quorate::sim::placer::Placer;
+use quorate::internal::sim::experiment::Experiment;
+use quorate::internal::sim::placer::Placer;
 use serde_json::{Value, json};
 
 use super::{DATA, POOL, answer, check, column, experiment, input, run};

@@ -1,6 +1,6 @@
 //! Where members go if some nodes lack the label of a level.
 
-use quorate::placement::RACK;
+use quorate::internal::placement::RACK;
 use serde_json::json;
 
 use crate::clusters::{HOST, ZONE};

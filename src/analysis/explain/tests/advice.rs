@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 
 use super::explain_in;
-use crate::api::{self, Pod};
+use crate::api::{self, LevelRule, Mode, Pod};
 use crate::config::Point;
-use crate::groups::{Catalogue, LevelRule, Mode};
+use crate::groups::Catalogue;
 use crate::placement::ZONE;
 use crate::plugins::registry;
 use crate::snapshot::volumes::{ClaimInfo, NodeDrivers, VolumeInfo};

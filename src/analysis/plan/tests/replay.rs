@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::*;
+use crate::api::ObjectChange;
 use crate::model::PodKey;
 use crate::placement::Stops;
-use crate::scheduler::{Event, ObjectChange, Scheduler};
+use crate::scheduler::{Event, Scheduler};
 use crate::sim::world::{MessageDelays, SimulatedCluster};
 
 /// The databases that have their quorum.

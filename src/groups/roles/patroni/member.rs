@@ -42,38 +42,38 @@ pub(super) struct Member {
 }
 
 impl Member {
-    pub fn is_leader(&self) -> bool {
+    pub(crate) fn is_leader(&self) -> bool {
         self.role == "Leader" || self.is_standby_leader()
     }
 
     /// Whether this member leads a standby cluster, which replicates from a primary elsewhere.
-    pub fn is_standby_leader(&self) -> bool {
+    pub(crate) fn is_standby_leader(&self) -> bool {
         self.role == "Standby Leader"
     }
 
-    pub fn is_synchronous(&self) -> bool {
+    pub(crate) fn is_synchronous(&self) -> bool {
         ["Sync Standby", "Quorum Standby"].contains(&&*self.role)
     }
 
-    pub fn has_known_role(&self) -> bool {
+    pub(crate) fn has_known_role(&self) -> bool {
         self.is_leader() || self.is_synchronous() || self.role == "Replica"
     }
 
-    pub fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         ["running", "streaming"].contains(&&*self.state)
             || (self.is_standby_leader() && self.state == "in archive recovery")
     }
 
-    pub fn timeline(&self) -> Option<u64> {
+    pub(crate) fn timeline(&self) -> Option<u64> {
         self.timeline.as_u64()
     }
 
     /// Whether Patroni may choose this member as a synchronous standby.
-    pub fn may_confirm(&self) -> bool {
+    pub(crate) fn may_confirm(&self) -> bool {
         !self.has_switch("nosync") && self.has_priority("sync_priority")
     }
 
-    pub fn tag_obstacle(&self) -> Option<String> {
+    pub(crate) fn tag_obstacle(&self) -> Option<String> {
         let (key, value) = self.tags.iter().flatten().find(|(key, value)| match key.as_str() {
             "nofailover" => self.has_switch(key),
             "failover_priority" => !self.has_priority(key),
@@ -94,7 +94,7 @@ impl Member {
     /// Returns a reason not to promote the replica if its lag is above `bytes_max`, or is listed as
     /// unknown. Returns None otherwise, also if the entry has no columns for the lag or the LSN.
     /// Like Patroni, this uses the smaller of the receive lag and the replay lag.
-    pub fn lag_obstacle(&self, bytes_max: i64) -> Option<String> {
+    pub(crate) fn lag_obstacle(&self, bytes_max: i64) -> Option<String> {
         let lags = self.columns.iter().filter(|(title, _)| title.contains("Lag"));
         let Some(megabytes) = lags.filter_map(|(_, lag)| lag.as_i64()).min() else {
             let is_position = |title: &String| title.contains("Lag") || title.contains("LSN");

@@ -27,7 +27,7 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    pub fn parse(said: &Said<'_>) -> Result<Self, String> {
+    pub(crate) fn parse(said: &Said<'_>) -> Result<Self, String> {
         let setting = |key: &str| {
             let value = said.field(key).map(|value| value.trim_matches(['\'', '"']).to_lowercase());
             value.filter(|value| value != "null")
@@ -63,11 +63,11 @@ impl Settings {
 
     /// Returns the settings that apply in a standby cluster, which replicates from a primary
     /// elsewhere. Patroni ignores synchronous mode and the timeline check there.
-    pub fn of_standby_cluster(self) -> Self {
+    pub(crate) fn of_standby_cluster(self) -> Self {
         Self { mode: Mode::Asynchronous, is_strict: false, checks_timeline: false, ..self }
     }
 
-    pub fn amendment(self) -> Amendment {
+    pub(crate) fn amendment(self) -> Amendment {
         let Self { mode, is_strict, standbys: count, .. } = self;
         let (counting, fact) = match mode {
             Mode::Asynchronous => (Counting::ByRule, ASYNCHRONOUS.to_owned()),

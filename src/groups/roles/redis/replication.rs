@@ -23,14 +23,14 @@ pub(super) struct Address<'a> {
 }
 
 impl<'a> Address<'a> {
-    pub fn followed_by(replica: &Said<'a>) -> Option<Self> {
+    pub(crate) fn followed_by(replica: &Said<'a>) -> Option<Self> {
         Some(Self { host: replica.field("master_host")?, port: replica.field("master_port")? })
     }
 
     /// Whether two addresses certainly differ, in their port or their host. A name and an IP
     /// address can be the same host, and so can a short name and a full one, so such hosts count as
     /// equal.
-    pub fn differs_from(self, other: Self) -> bool {
+    pub(crate) fn differs_from(self, other: Self) -> bool {
         let hosts_differ = match (self.host.parse::<IpAddr>(), other.host.parse::<IpAddr>()) {
             (Ok(own), Ok(other)) => own != other,
             (Err(_), Err(_)) => self.host.split('.').next() != other.host.split('.').next(),
@@ -39,7 +39,7 @@ impl<'a> Address<'a> {
         hosts_differ || self.port != other.port
     }
 
-    pub fn text(self) -> String {
+    pub(crate) fn text(self) -> String {
         quoted(&format!("{}:{}", self.host, self.port))
     }
 }
@@ -51,7 +51,7 @@ pub(super) struct Family<'a> {
 }
 
 impl<'a> Family<'a> {
-    pub fn of(all: &[Said<'a>]) -> Result<Self, String> {
+    pub(crate) fn of(all: &[Said<'a>]) -> Result<Self, String> {
         let roles = each(all, |said| said.field("role"))?;
         let mut masters = Vec::new();
         let mut replicas = Vec::new();
@@ -73,7 +73,7 @@ impl<'a> Family<'a> {
 
     /// Returns why a replica does not receive the master's writes, or None if it does. The data of
     /// such a replica is soon too old for a promotion.
-    pub fn link_obstacle(&self, replica: &Said<'_>) -> Option<String> {
+    pub(crate) fn link_obstacle(&self, replica: &Said<'_>) -> Option<String> {
         let is_not = |key, good| replica.field(key).is_some_and(|value| value != good);
         let is_silent = replica.field("master_last_io_seconds_ago").is_some_and(|seconds| {
             !seconds.parse().is_ok_and(|seconds: i64| (0..=SILENCE_SECONDS_MAX).contains(&seconds))
@@ -90,14 +90,14 @@ impl<'a> Family<'a> {
     }
 
     /// Returns the replicas that report a working link to the master.
-    pub fn linked(&self) -> impl Iterator<Item = &Said<'a>> {
+    pub(crate) fn linked(&self) -> impl Iterator<Item = &Said<'a>> {
         self.replicas.iter().filter(|replica| self.link_obstacle(replica).is_none())
     }
 
     /// Fails if a failover is in progress, or if the master and its replicas contradict each other.
     /// The master knows its replicas only by address, so a contradiction cannot be traced to one
     /// pod.
-    pub fn check(&self) -> Result<(), String> {
+    pub(crate) fn check(&self) -> Result<(), String> {
         for said in self.servers() {
             let state = said.field("master_failover_state");
             if let Some(state) = state.filter(|state| *state != "no-failover") {
@@ -127,7 +127,7 @@ impl<'a> Family<'a> {
     /// Returns how many replicas a write needs: the largest `min-replicas-to-write` of all servers,
     /// because any of them can become the master. Fails if a server does not show its number, or if
     /// the master counts too few replicas as good.
-    pub fn confirming(&self) -> Result<u32, String> {
+    pub(crate) fn confirming(&self) -> Result<u32, String> {
         let mut most = 0;
         // `INFO` has this field only if `min-replicas-to-write` is set on the server.
         for said in self.servers().filter(|said| said.field("min_slaves_good_slaves").is_some()) {

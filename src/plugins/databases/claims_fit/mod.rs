@@ -15,11 +15,11 @@ use crate::framework::{
 use crate::placement::TopologyMemo;
 use crate::snapshot::{NodeSet, PodInfo, View};
 
-pub const NAME: &str = "ClaimsFit";
+pub(crate) const NAME: &str = "ClaimsFit";
 
 const REASON: &str = "node(s) with too little storage for all new volumes of the pod together";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "avoids nodes on which the new volumes of a pod do not fit together",
     points: &[Point::Filter],
@@ -29,7 +29,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug, Default)]
-pub struct ClaimsFit {
+pub(crate) struct ClaimsFit {
     memo: TopologyMemo,
 }
 

@@ -19,13 +19,13 @@ use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::groups::SHARING_MAX;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, ResourceId, View};
 
-pub const NAME: &str = "CopysetWidth";
+pub(crate) const NAME: &str = "CopysetWidth";
 
 /// The default number of other hosts with which a host shares databases. A smaller number makes
 /// outages rarer, but puts more load on the peers of a failed host.
 const SCATTER_WIDTH_DEFAULT: u32 = 4;
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "prefers hosts that already share groups, so that few pairs of hosts stop a database",
     points: &[Point::Score],
@@ -46,7 +46,7 @@ struct CopysetWidthArgs {
 }
 
 #[derive(Debug)]
-pub struct CopysetWidth {
+pub(crate) struct CopysetWidth {
     scatter_width: u32,
 }
 

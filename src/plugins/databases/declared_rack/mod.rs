@@ -15,9 +15,9 @@ use crate::framework::{
 use crate::placement::{HOST, LevelDomains, TopologyMemo, UnitKind};
 use crate::snapshot::{DomainSums, NodeIndex, NodeSet, PodInfo, View};
 
-pub const NAME: &str = "DeclaredRack";
+pub(crate) const NAME: &str = "DeclaredRack";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "gives each rack of a database its own failure domain",
     points: &[Point::Filter, Point::Score],
@@ -27,7 +27,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug, Default)]
-pub struct DeclaredRack {
+pub(crate) struct DeclaredRack {
     memo: TopologyMemo,
 }
 

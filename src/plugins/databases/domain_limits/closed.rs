@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use crate::groups::{Membership, Mode, Rule};
+use crate::api::Mode;
+use crate::groups::{Membership, Rule};
 use crate::model::Str;
 use crate::placement::{FailureDomains, LevelDomains, Quota, Unit, UnitKind, Units};
 use crate::snapshot::{Domain, Group, NodeIndex, NodeSet, PodInfo, SizeSource, View};

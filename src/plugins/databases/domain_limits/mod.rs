@@ -19,10 +19,11 @@ use self::closed::{Cause, ClosedDomains, GroupOfPod};
 pub(super) use self::reasons::advice;
 use self::shrinking::{CrowdedAfterShrinking, ShrinkingSet};
 use super::reach::{has_volume, new_host_reaches, reaching_claims_of};
+use crate::api::Mode;
 use crate::framework::{
     ClusterEvent, Filter, Hint, Prepared, ReadyFilter, Refusals, Status, StorageEvent,
 };
-use crate::groups::{Membership, Mode};
+use crate::groups::Membership;
 use crate::placement::{FailureDomains, HOST, TopologyMemo, UnitKind, levels_at_stake, levels_of};
 use crate::planted::{Bug, planted};
 use crate::plugins::demands::demands;
@@ -34,7 +35,7 @@ const NO_DRIVER: &str = "node(s) without the CSI driver of the pod's volumes";
 
 /// The domains that may not take a pod.
 #[derive(Default)]
-pub struct DomainLimits {
+pub(crate) struct DomainLimits {
     /// The closed domains of each level, the widest level first.
     levels: Vec<ClosedDomains>,
     /// Domains that would have too many members after a scale-down. The pod avoids them only if
@@ -58,7 +59,7 @@ struct LimitFilter<F> {
 
 /// Prepares the filter for the groups in which the pod votes. `kind` selects the groups that count
 /// single voters, or those that count whole racks.
-pub fn limit_domains<'a>(
+pub(crate) fn limit_domains<'a>(
     pod: &'a PodInfo,
     view: &'a View<'a>,
     memo: &'a TopologyMemo,
@@ -76,13 +77,17 @@ pub fn limit_domains<'a>(
 
 /// The nodes that are forbidden for the pod because they would break the limit of a `Required`
 /// level.
-pub fn refused_by_required_levels(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo) -> NodeSet {
+pub(crate) fn refused_by_required_levels(
+    pod: &PodInfo,
+    view: &View<'_>,
+    memo: &TopologyMemo,
+) -> NodeSet {
     required_levels(pod, view, memo).flat_map(|level| level.nodes.to_vec()).collect()
 }
 
 /// The nodes that are forbidden for the pod by a `Required` level wider than a host. A new node in
 /// the same zone or rack would be refused too.
-pub fn refused_above_hosts(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo) -> NodeSet {
+pub(crate) fn refused_above_hosts(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo) -> NodeSet {
     let wider = required_levels(pod, view, memo).filter(|level| level.level != HOST);
     wider.flat_map(|level| level.nodes.to_vec()).collect()
 }
@@ -120,7 +125,7 @@ pub(super) fn safest_among(
 
 /// Returns the memberships in which the pod is a voter, and whose group counts units of this
 /// `kind`: single voters or whole racks.
-pub fn voting<'a>(
+pub(crate) fn voting<'a>(
     memberships: &'a [Membership],
     view: &'a View<'_>,
     kind: UnitKind,
@@ -131,13 +136,13 @@ pub fn voting<'a>(
 }
 
 /// Returns what the limits of this membership's group count: single voters or whole racks.
-pub fn kind_of(membership: &Membership, view: &View<'_>) -> UnitKind {
+pub(crate) fn kind_of(membership: &Membership, view: &View<'_>) -> UnitKind {
     UnitKind::of(&view.group(&membership.key), membership)
 }
 
 /// Requeues the pod if the event may change the limits of its groups, or may let it fit on a node
 /// that the limits allow.
-pub fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
+pub(crate) fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
     match event {
         ClusterEvent::NodeUpdated { old, new } => {
             let is_available = |node: &NodeInfo| (node.unschedulable, node.unready);
@@ -174,7 +179,7 @@ impl DomainLimits {
     /// A pod can be in two groups whose limits each allow some node, but no common one. So all
     /// limits are relaxed as one list, from the widest level on, and within a level in the order of
     /// the groups.
-    pub fn with(
+    pub(crate) fn with(
         pod: &PodInfo,
         view: &View<'_>,
         memo: &TopologyMemo,
@@ -227,7 +232,7 @@ impl DomainLimits {
     /// Drops the limits of the levels that are narrower than the level `key`. For example, if `key`
     /// is the zone label, the limits of racks and hosts are dropped. Does nothing if `key` is not a
     /// level.
-    pub fn leave_out_narrower_than(&mut self, key: &str, domains: &FailureDomains) {
+    pub(crate) fn leave_out_narrower_than(&mut self, key: &str, domains: &FailureDomains) {
         let position = |key: &str| domains.levels.iter().position(|level| &*level.key == key);
         let widest = position(key);
         let stays = |level: &str| position(level) <= widest || widest.is_none();
@@ -237,12 +242,12 @@ impl DomainLimits {
 
     /// Whether `node` is strictly safer than `other`: it satisfies every limit that `other`
     /// satisfies, and at least one more.
-    pub fn prefer(&self, node: NodeIndex, other: NodeIndex) -> bool {
+    pub(crate) fn prefer(&self, node: NodeIndex, other: NodeIndex) -> bool {
         breaks_fewer(self.levels.iter().map(|level| &level.nodes), node, other)
     }
 
     /// Whether both nodes are equally safe now, and `node` is safer once the group shrinks.
-    pub fn prefer_for_shrinking(&self, node: NodeIndex, other: NodeIndex) -> bool {
+    pub(crate) fn prefer_for_shrinking(&self, node: NodeIndex, other: NodeIndex) -> bool {
         self.levels.iter().all(|level| level.nodes.contains(node) == level.nodes.contains(other))
             && breaks_fewer(self.after_shrinking.iter().map(|level| &level.nodes), node, other)
     }

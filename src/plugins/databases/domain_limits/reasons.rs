@@ -13,7 +13,11 @@ const NAMED_MAX: usize = 5;
 
 /// Returns advice for a pod whose groups already have too many members in every domain that has
 /// room.
-pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> Vec<Proposal> {
+pub(crate) fn advice(
+    blocked: &BlockedPod<'_>,
+    memo: &TopologyMemo,
+    kind: UnitKind,
+) -> Vec<Proposal> {
     let mut limits = DomainLimits::of(blocked.pod, blocked.view, memo, kind);
     let kept = limits.kept(blocked.nodes);
     let refuses = |level: &&ClosedDomains| level.nodes.intersection(blocked.nodes).next().is_some();

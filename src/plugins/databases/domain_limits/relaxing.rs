@@ -2,7 +2,8 @@
 
 use serde_json::json;
 
-use crate::groups::{LevelRule, Membership, Mode, Source};
+use crate::api::{LevelRule, Mode};
+use crate::groups::{Membership, Source};
 use crate::steps::Command;
 
 /// Returns the name of the policy that makes `level` `Required` for the group, and the `kubectl`

@@ -6,7 +6,8 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use super::closed::{Cause, ClosedDomains, GroupOfPod, Position};
-use crate::groups::{MEMBERS_MAX, Mode, ordinal};
+use crate::api::Mode;
+use crate::groups::{MEMBERS_MAX, ordinal};
 use crate::model::{PodKey, Str};
 use crate::placement::{FailureDomains, LevelDomains, Quota, UnitKind, levels_of};
 use crate::plugins::usable::eligible_once_ready;

@@ -8,13 +8,13 @@ use crate::plugins::demands::demands;
 use crate::snapshot::{NodeSet, View};
 
 /// Returns the nodes in `nodes` that have room for these requests.
-pub fn fitting(requests: &Resources, nodes: &NodeSet, view: &View<'_>) -> NodeSet {
+pub(crate) fn fitting(requests: &Resources, nodes: &NodeSet, view: &View<'_>) -> NodeSet {
     let demands = demands(requests.iter(), view);
     nodes.iter().filter(|node| demands.iter().all(|it| it.request <= it.left(*node))).collect()
 }
 
 /// Returns how many of these members fit on each usable node, if the smallest are placed first.
-pub fn capacity(members: &[&Resources], usable: &NodeSet, view: &View<'_>) -> Room {
+pub(crate) fn capacity(members: &[&Resources], usable: &NodeSet, view: &View<'_>) -> Room {
     let requested = members.iter().flat_map(|member| member.iter());
     let requested: BTreeMap<&str, i64> = requested.filter(|(_, amount)| *amount > 0).collect();
     let demands = demands(requested.into_iter(), view);

@@ -14,23 +14,24 @@ use self::capacity::{capacity, fitting};
 use self::siblings::{Sibling, siblings};
 use super::domain_limits::{may_help, voting};
 use super::topology_memo;
+use crate::api::Mode;
 use crate::config::{Base, Point};
 use crate::framework::{
     ClusterEvent, Filter, Hint, Instance, Prepared, ReadyFilter, Refusals, Registration, SetPlugin,
     Status,
 };
-use crate::groups::{Membership, Mode};
+use crate::groups::Membership;
 use crate::placement::{
     Completion, LevelDomains, Quota, Room, TopologyMemo, UnitKind, Units, levels_at_stake,
 };
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-pub const NAME: &str = "GroupLookAhead";
+pub(crate) const NAME: &str = "GroupLookAhead";
 
 const REASON: &str = "node(s) that would leave another member of the group without a suitable node";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "leaves room for members of the same group that fit on few nodes",
     points: &[Point::Filter],
@@ -40,7 +41,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug, Default)]
-pub struct GroupLookAhead {
+pub(crate) struct GroupLookAhead {
     memo: TopologyMemo,
 }
 

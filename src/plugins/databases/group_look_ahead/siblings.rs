@@ -11,7 +11,7 @@ use crate::plugins::eligibility::{allowed_nodes, eligible_nodes};
 use crate::snapshot::{Group, NodeSet, PodInfo, View};
 
 /// Another voter that still needs a node.
-pub struct Sibling<'a> {
+pub(crate) struct Sibling<'a> {
     /// The nodes that this voter could use, whether they have room or not.
     pub nodes: NodeSet,
     pub requests: &'a Resources,
@@ -22,7 +22,7 @@ pub struct Sibling<'a> {
 /// use no node at all, because no placement of `pod` can help it.
 ///
 /// `usable` are the nodes that the pod itself could use.
-pub fn siblings<'a>(
+pub(crate) fn siblings<'a>(
     pod: &'a PodInfo,
     key: &'a GroupKey,
     group: &'a Group,

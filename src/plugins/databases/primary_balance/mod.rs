@@ -10,15 +10,15 @@
 mod tests;
 
 use super::topology_memo;
+use crate::api::Primaries;
 use crate::config::{Base, Point};
 use crate::framework::{Instance, Normalize, Prepared, Registration, Score, ScoreRole, SetPlugin};
-use crate::groups::Primaries;
 use crate::placement::{LevelDomains, TopologyMemo};
 use crate::snapshot::{DomainSums, NodeIndex, PodInfo, View};
 
-pub const NAME: &str = "PrimaryBalance";
+pub(crate) const NAME: &str = "PrimaryBalance";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "spreads the primaries of all databases over hosts and domains",
     points: &[Point::Score],
@@ -28,7 +28,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug, Default)]
-pub struct PrimaryBalance {
+pub(crate) struct PrimaryBalance {
     memo: TopologyMemo,
 }
 

@@ -8,21 +8,22 @@ use std::sync::Arc;
 
 use super::reach::{has_local_volume, has_volume};
 use super::topology_memo;
+use crate::api::Preemption;
 use crate::config::{Base, Point};
 use crate::framework::{ClusterEvent, Hint, Instance, Protection, Registration, VictimPlugin};
-use crate::groups::{GroupKey, Membership, Preemption, Source};
+use crate::groups::{GroupKey, Membership, Source};
 use crate::model::Str;
 use crate::placement::{GroupStanding, TopologyMemo};
 use crate::planted::{Bug, planted};
 use crate::safety::{Departure, Verdict, groups_of};
 use crate::snapshot::{PodInfo, View};
 
-pub const NAME: &str = "QuorumPreemption";
+pub(crate) const NAME: &str = "QuorumPreemption";
 
 const REASON: &str = "node(s) where preemption would stop a database";
 const IF_NO_DATABASE: &str = " If it is no database, set `preemption: Allow` in a policy.";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "keeps preemption from stopping databases; evicts primaries last",
     points: &[Point::PostFilter],
@@ -35,7 +36,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug, Default)]
-pub struct QuorumPreemption {
+pub(crate) struct QuorumPreemption {
     memo: TopologyMemo,
 }
 

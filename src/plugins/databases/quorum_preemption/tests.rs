@@ -1,7 +1,8 @@
 //! Tests of QuorumPreemption.
 
 use super::*;
-use crate::groups::{Catalogue, PlacementPolicy};
+use crate::api::PlacementPolicy;
+use crate::groups::Catalogue;
 use crate::plugins::fixture::cluster;
 use crate::plugins::preempted::{Preempted, preempt};
 use crate::snapshot::Snapshot;

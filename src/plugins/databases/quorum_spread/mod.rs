@@ -24,9 +24,9 @@ use crate::placement::{DownReason, FailureDomains, Health, TopologyMemo, UnitKin
 use crate::planted::{Bug, planted};
 use crate::snapshot::{DomainSums, NodeIndex, NodeSet, PodInfo, View};
 
-pub const NAME: &str = "QuorumSpread";
+pub(crate) const NAME: &str = "QuorumSpread";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "spreads members so that no single failure domain stops a database",
     points: &[Point::Filter, Point::Score],
@@ -41,7 +41,7 @@ pub const REGISTRATION: Registration = Registration {
 const START_SECONDS: u32 = 300;
 
 #[derive(Debug, Default)]
-pub struct QuorumSpread {
+pub(crate) struct QuorumSpread {
     memo: TopologyMemo,
 }
 

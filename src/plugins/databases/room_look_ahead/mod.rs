@@ -16,11 +16,11 @@ use crate::model::Str;
 use crate::placement::TopologyMemo;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-pub const NAME: &str = "RoomLookAhead";
+pub(crate) const NAME: &str = "RoomLookAhead";
 
 const REASON: &str = "node(s) needed by other pending pods, which fit on few nodes";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "leaves room for pending pods that fit on few nodes",
     points: &[Point::Filter],
@@ -30,7 +30,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug, Default)]
-pub struct RoomLookAhead {
+pub(crate) struct RoomLookAhead {
     memo: TopologyMemo,
 }
 

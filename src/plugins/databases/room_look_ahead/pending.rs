@@ -27,14 +27,14 @@ const SEARCHED_MAX: usize = 256;
 const WORK_MAX: usize = 100_000;
 
 /// Pending pods, those with the fewest nodes first.
-pub struct PendingPods<'a> {
+pub(crate) struct PendingPods<'a> {
     /// The pod that is being placed.
     own: PendingPod<'a>,
     others: Vec<PendingPod<'a>>,
 }
 
 /// A trial placement of the pending pods, which are placed one after the other.
-pub struct Trial<'a> {
+pub(crate) struct Trial<'a> {
     hosts: BTreeMap<NodeIndex, Vec<&'a PendingPod<'a>>>,
     pub placed: usize,
 }
@@ -50,7 +50,7 @@ struct PendingPod<'a> {
 impl<'a> PendingPods<'a> {
     /// Collects the pending pods to which `pod` has to leave room. `nodes` are the nodes on which
     /// `pod` fits.
-    pub fn of(pod: &'a PodInfo, nodes: &NodeSet, view: &'a View<'a>) -> Self {
+    pub(crate) fn of(pod: &'a PodInfo, nodes: &NodeSet, view: &'a View<'a>) -> Self {
         let count = (WORK_MAX / view.nodes().present().len().max(1)).min(WAITING_MAX);
 
         // If the pod fits on many nodes, assume that the other pods do too, unless a volume
@@ -75,7 +75,7 @@ impl<'a> PendingPods<'a> {
     }
 
     /// Leaves out the stateless pods of other schedulers, unless they could preempt the pod.
-    pub fn leave_out_applications(&mut self, view: &View<'_>) {
+    pub(crate) fn leave_out_applications(&mut self, view: &View<'_>) {
         let own = &self.own.pod.template;
         self.others.retain(|PendingPod { pod, .. }| {
             pod.template.scheduler_name == own.scheduler_name
@@ -89,7 +89,7 @@ impl<'a> PendingPods<'a> {
     /// all of them if the cluster has an autoscaler. A waiting member may never take the room that
     /// is left for it, and then both pods would wait in vain. Pods that a volume restricts, or that
     /// have a higher priority than the pod being placed, stay in the list.
-    pub fn leave_out_patient(&mut self, view: &View<'_>) {
+    pub(crate) fn leave_out_patient(&mut self, view: &View<'_>) {
         let snapshot = view.snapshot();
         let priority = self.own.pod.template.priority;
         self.others.retain(|PendingPod { pod, .. }| {
@@ -101,7 +101,7 @@ impl<'a> PendingPods<'a> {
     }
 
     /// Leaves out the pods for which room is already kept on a node that they may use.
-    pub fn leave_out_nominated(&mut self, view: &View<'_>) {
+    pub(crate) fn leave_out_nominated(&mut self, view: &View<'_>) {
         for (node, pods) in view.nominated(self.own.pod) {
             self.others.retain(|PendingPod { pod, .. }| {
                 pods.iter().all(|it| it.key != pod.key) || !eligible_nodes(pod, view).contains(node)
@@ -111,25 +111,28 @@ impl<'a> PendingPods<'a> {
 
     /// Counts each pod only on the nodes that have storage for its new volumes. That is too slow to
     /// find out for each pod that is placed.
-    pub fn check_storage(&mut self, view: &View<'_>) {
+    pub(crate) fn check_storage(&mut self, view: &View<'_>) {
         for PendingPod { pod, nodes, .. } in &mut self.others {
             keep_nodes_with_volumes(nodes, pod, view);
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.others.is_empty()
     }
 
     /// Returns the nodes where the pod no longer fits once `plan` has put pending pods there.
-    pub fn contested<'b>(&'b self, plan: &'b Trial<'b>) -> impl Iterator<Item = NodeIndex> + 'b {
+    pub(crate) fn contested<'b>(
+        &'b self,
+        plan: &'b Trial<'b>,
+    ) -> impl Iterator<Item = NodeIndex> + 'b {
         let hosts = plan.hosts.iter();
         hosts.filter(|(node, beside)| self.own.room(**node, beside) == 0).map(|(node, _)| *node)
     }
 
     /// Simulates a placement: puts the pod on the node `taken`, if any, and then each pending pod
     /// on the node with the most room.
-    pub fn plan(&self, taken: Option<NodeIndex>) -> Trial<'_> {
+    pub(crate) fn plan(&self, taken: Option<NodeIndex>) -> Trial<'_> {
         let mut hosts: BTreeMap<NodeIndex, Vec<&PendingPod<'_>>> = BTreeMap::new();
         if let Some(node) = taken {
             hosts.entry(node).or_default().push(&self.own);

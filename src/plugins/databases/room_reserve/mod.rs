@@ -26,9 +26,9 @@ use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-pub const NAME: &str = "RoomReserve";
+pub(crate) const NAME: &str = "RoomReserve";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "leaves small zones, large gaps and large disks to the members that come later",
     points: &[Point::Score],
@@ -54,7 +54,7 @@ const FULL_HOST: f32 = 0.1;
 const BUSY: f32 = 0.25;
 
 #[derive(Debug, Default)]
-pub struct RoomReserve {
+pub(crate) struct RoomReserve {
     memo: TopologyMemo,
 }
 

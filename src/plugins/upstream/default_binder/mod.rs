@@ -11,9 +11,9 @@ use crate::framework::{BindPlugin, Binding, Instance, Registration, decode_args}
 use crate::model::Str;
 use crate::snapshot::PodInfo;
 
-pub const NAME: &str = "DefaultBinder";
+pub(crate) const NAME: &str = "DefaultBinder";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "binds a pod through the binding subresource",
     points: &[Point::Bind],
@@ -26,7 +26,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct DefaultBinder;
+pub(crate) struct DefaultBinder;
 
 impl BindPlugin for DefaultBinder {
     fn binding(&self, pod: &PodInfo, node: &Str) -> Binding {

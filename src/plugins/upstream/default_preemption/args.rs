@@ -6,7 +6,7 @@ use crate::framework::ArgsError;
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct DefaultPreemptionArgs {
+pub(crate) struct DefaultPreemptionArgs {
     /// The number of candidate nodes to look for, as a percentage of the nodes on which preemption
     /// might help. `minCandidateNodesAbsolute` applies instead if it is larger.
     pub min_candidate_nodes_percentage: i32,
@@ -21,7 +21,7 @@ impl Default for DefaultPreemptionArgs {
 }
 
 impl DefaultPreemptionArgs {
-    pub fn validate(&self) -> Result<(), ArgsError> {
+    pub(crate) fn validate(&self) -> Result<(), ArgsError> {
         let invalid = |field: &str, value: i32, expected: &str| {
             let field = field.to_owned();
             let expected = expected.to_owned();
@@ -40,7 +40,7 @@ impl DefaultPreemptionArgs {
     }
 
     /// Returns how many candidates to look for if preemption might help on this number of `nodes`.
-    pub fn candidates(&self, nodes: usize) -> usize {
+    pub(crate) fn candidates(&self, nodes: usize) -> usize {
         let number = |argument: i32| usize::try_from(argument).unwrap_or(0);
         let share = nodes * number(self.min_candidate_nodes_percentage) / 100;
         share.max(number(self.min_candidate_nodes_absolute)).min(nodes)

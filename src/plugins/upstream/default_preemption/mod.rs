@@ -9,7 +9,7 @@ mod victims;
 
 use std::sync::Arc;
 
-pub use self::args::DefaultPreemptionArgs;
+pub(crate) use self::args::DefaultPreemptionArgs;
 use self::candidates::{CandidateSearch, potential_nodes, sort};
 use crate::config::{Base, Point};
 use crate::framework::{
@@ -18,9 +18,9 @@ use crate::framework::{
 };
 use crate::snapshot::NodeSet;
 
-pub const NAME: &str = PREEMPTION;
+pub(crate) const NAME: &str = PREEMPTION;
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "evicts pods of lower priority for a pod that fits on no node",
     points: &[Point::PostFilter],
@@ -38,7 +38,7 @@ const NEVER: &str = "preemption: not eligible due to preemptionPolicy=Never.";
 const WAITS: &str = "preemption: not eligible due to a terminating pod on the nominated node.";
 
 #[derive(Debug)]
-pub struct DefaultPreemption(DefaultPreemptionArgs);
+pub(crate) struct DefaultPreemption(DefaultPreemptionArgs);
 
 impl PostFilterPlugin for DefaultPreemption {
     fn post_filter(&self, attempt: &FailedAttempt<'_>) -> Result<PostFiltered, CycleError> {

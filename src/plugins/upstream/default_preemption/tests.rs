@@ -3,10 +3,9 @@
 use serde_json::json;
 
 use super::*;
-use crate::api::PodDisruptionBudget;
+use crate::api::{Change, ObjectChange, PodDisruptionBudget};
 use crate::plugins::fixture::cluster;
 use crate::plugins::preempted::{Preempted, preempt};
-use crate::scheduler::{Change, ObjectChange};
 use crate::snapshot::{DISRUPTION_TARGET, PREEMPTION_BY_SCHEDULER, Snapshot};
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 

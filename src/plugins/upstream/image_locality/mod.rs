@@ -12,7 +12,7 @@ use crate::framework::{
 };
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
-pub const NAME: &str = "ImageLocality";
+pub(crate) const NAME: &str = "ImageLocality";
 
 /// A node scores 0 if the pod's images on it add up to no more than this size. Each image's size is
 /// first multiplied by the share of nodes that have it.
@@ -21,7 +21,7 @@ const SIZE_BYTES_MIN: i64 = 23 << 20;
 /// the pod uses. Sizes are weighted as in `spread_bytes`.
 const SIZE_BYTES_MAX: i64 = 1000 << 20;
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "prefers nodes that already have the images of the pod",
     points: &[Point::Score],
@@ -34,7 +34,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct ImageLocality;
+pub(crate) struct ImageLocality;
 
 /// The images of a pod that some nodes have.
 #[derive(Debug)]

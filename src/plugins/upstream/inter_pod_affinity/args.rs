@@ -6,7 +6,7 @@ use crate::framework::ArgsError;
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct InterPodAffinityArgs {
+pub(crate) struct InterPodAffinityArgs {
     /// The weight, from 0 to 100, with which a placed pod's required affinity towards the incoming
     /// pod is scored.
     pub hard_pod_affinity_weight: i32,
@@ -24,7 +24,7 @@ impl Default for InterPodAffinityArgs {
 }
 
 impl InterPodAffinityArgs {
-    pub fn validate(&self) -> Result<(), ArgsError> {
+    pub(crate) fn validate(&self) -> Result<(), ArgsError> {
         let weight = self.hard_pod_affinity_weight;
         if (0..=HARD_POD_AFFINITY_WEIGHT_MAX).contains(&weight) {
             return Ok(());

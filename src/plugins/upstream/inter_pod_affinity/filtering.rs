@@ -11,7 +11,7 @@ use crate::framework::{Filter, Refusals, Status};
 use crate::snapshot::{AffinityTerm, NodeSet, PodInfo, PodQuery, TermKind, View};
 
 /// The nodes that required affinity and anti-affinity allow or forbid for one pod.
-pub struct AffinityFilter {
+pub(crate) struct AffinityFilter {
     /// The nodes that satisfy the pod's affinity. None if it has no required affinity.
     matching_affinity: Option<NodeSet>,
     /// The nodes that the pod's own anti-affinity forbids.
@@ -23,7 +23,7 @@ pub struct AffinityFilter {
 impl AffinityFilter {
     /// Builds the filter. Returns None if no required term applies to the pod, so that the filter
     /// can be skipped.
-    pub fn new(pod: &PodInfo, view: &View<'_>) -> Option<Self> {
+    pub(crate) fn new(pod: &PodInfo, view: &View<'_>) -> Option<Self> {
         let affinity = &pod.template.terms.required_affinity;
         let anti_affinity = &pod.template.terms.required_anti_affinity;
         let excluded_by_others = excluded_by_others(pod, view);
@@ -64,14 +64,14 @@ impl Filter for AffinityFilter {
 }
 
 /// The nodes that required anti-affinity forbids for the pod: its own, or that of existing pods.
-pub fn excluded_by_anti_affinity(pod: &PodInfo, view: &View<'_>) -> NodeSet {
+pub(crate) fn excluded_by_anti_affinity(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let mut nodes = excluded_by_own_terms(&pod.template.terms.required_anti_affinity, view);
     nodes.union_with(&excluded_by_others(pod, view).unwrap_or_default());
     nodes
 }
 
 /// The query for the pods that match a term's namespaces and label selector.
-pub fn query(term: &AffinityTerm) -> PodQuery {
+pub(crate) fn query(term: &AffinityTerm) -> PodQuery {
     PodQuery::new(term.scope.clone(), term.selector.clone())
 }
 

@@ -11,7 +11,7 @@ mod wake;
 
 use self::args::InterPodAffinityArgs;
 use self::filtering::AffinityFilter;
-pub use self::filtering::excluded_by_anti_affinity;
+pub(crate) use self::filtering::excluded_by_anti_affinity;
 use self::scoring::AffinityScore;
 use crate::config::{Base, Point};
 use crate::framework::{
@@ -20,13 +20,13 @@ use crate::framework::{
 };
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
-pub const NAME: &str = "InterPodAffinity";
+pub(crate) const NAME: &str = "InterPodAffinity";
 
 const REASON_AFFINITY: &str = "node(s) didn't match pod affinity rules";
 const REASON_ANTI_AFFINITY: &str = "node(s) didn't match pod anti-affinity rules";
 const REASON_EXISTING: &str = "node(s) didn't satisfy existing pods anti-affinity rules";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "follows the affinity and anti-affinity between pods",
     points: &[Point::Filter, Point::Score],
@@ -36,12 +36,12 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct InterPodAffinity {
+pub(crate) struct InterPodAffinity {
     args: InterPodAffinityArgs,
 }
 
 impl InterPodAffinity {
-    pub fn new(args: InterPodAffinityArgs) -> Result<Self, ArgsError> {
+    pub(crate) fn new(args: InterPodAffinityArgs) -> Result<Self, ArgsError> {
         args.validate()?;
         Ok(Self { args })
     }

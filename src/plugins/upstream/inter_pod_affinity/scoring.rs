@@ -7,7 +7,7 @@ use crate::framework::{SCORE_MAX, Score, min_and_max, rescale};
 use crate::snapshot::{NodeIndex, PodInfo, TermKind, View, WeightedTerm};
 
 /// The summed weights of all matching terms, for each topology domain.
-pub struct AffinityScore<'a> {
+pub(crate) struct AffinityScore<'a> {
     nodes: &'a [NodeIndex],
     sums: KeySums<'a>,
 }
@@ -15,7 +15,7 @@ pub struct AffinityScore<'a> {
 impl<'a> AffinityScore<'a> {
     /// Sums the weights of the matching terms for each domain. Returns None if every sum is 0.
     /// `hard_weight` is the weight of an existing pod's required affinity towards the incoming pod.
-    pub fn new(
+    pub(crate) fn new(
         pod: &PodInfo,
         view: &'a View<'a>,
         nodes: &'a [NodeIndex],

@@ -3,7 +3,7 @@
 use crate::framework::ClusterEvent;
 use crate::snapshot::{AffinityTerm, NodeInfo, PodInfo, TermKind, View};
 
-pub fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> bool {
+pub(crate) fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> bool {
     let affinity = &pod.template.terms.required_affinity;
     let anti = &pod.template.terms.required_anti_affinity;
     match event {

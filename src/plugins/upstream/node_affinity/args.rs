@@ -10,7 +10,7 @@ use crate::model::{
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-pub struct NodeAffinityArgs {
+pub(crate) struct NodeAffinityArgs {
     /// Affinity that every pod of the profile has in addition to its own.
     added_affinity: Option<AddedAffinity>,
 }
@@ -55,13 +55,13 @@ struct RequirementArgs {
 
 /// The compiled `addedAffinity` argument: node affinity that applies to every pod of the profile.
 #[derive(Debug, Default)]
-pub struct Added {
+pub(crate) struct Added {
     pub required: Option<NodeTerms>,
     pub preferred: PreferredTerms,
 }
 
 impl NodeAffinityArgs {
-    pub fn compile(self) -> Result<Added, ArgsError> {
+    pub(crate) fn compile(self) -> Result<Added, ArgsError> {
         let affinity = self.added_affinity.unwrap_or_default();
         let required = affinity.required.map(|selector| {
             let node_selector_terms = selector.node_selector_terms.into_iter();

@@ -17,13 +17,13 @@ use crate::model::{NodeTerms, PreferredTerms};
 use crate::plugins::eligibility::RequiredNodeAffinity;
 use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, NodeTable, PodInfo, View};
 
-pub const NAME: &str = "NodeAffinity";
+pub(crate) const NAME: &str = "NodeAffinity";
 
 const REASON_POD: &str = "node(s) didn't match Pod's node affinity/selector";
 const REASON_ADDED: &str = "node(s) didn't match scheduler-enforced node affinity";
 const REASON_CONFLICT: &str = "pod affinity terms conflict";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "follows the node selector and the node affinity of the pod",
     points: &[Point::Filter, Point::Score],
@@ -36,7 +36,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug, Default)]
-pub struct NodeAffinity {
+pub(crate) struct NodeAffinity {
     added: Added,
 }
 

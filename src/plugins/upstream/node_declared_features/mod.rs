@@ -11,7 +11,7 @@ use crate::framework::{
 };
 use crate::snapshot::{NodeSet, NodeTable, PodInfo, View};
 
-pub const NAME: &str = "NodeDeclaredFeatures";
+pub(crate) const NAME: &str = "NodeDeclaredFeatures";
 
 const REASON: &str = "node(s) didn't match Pod's required features";
 
@@ -19,7 +19,7 @@ const RESTART_ALL_CONTAINERS: &str = "RestartAllContainersOnContainerExits";
 const USER_NAMESPACES_ON_HOST_NETWORK: &str = "UserNamespacesHostNetworkSupport";
 const BIND_MOUNT_OPTIONS: &str = "VolumeBindMountOptions";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "rejects nodes that do not declare a feature that the pod uses",
     points: &[Point::Filter],
@@ -32,7 +32,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct NodeDeclaredFeatures;
+pub(crate) struct NodeDeclaredFeatures;
 
 /// Refuses the nodes that do not declare all of these features.
 struct FeatureFilter<'a> {

@@ -13,11 +13,11 @@ use crate::framework::{
 };
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-pub const NAME: &str = "NodeName";
+pub(crate) const NAME: &str = "NodeName";
 
 const REASON: &str = "node(s) didn't match the requested node name";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "rejects all nodes except the one in spec.nodeName",
     points: &[Point::Filter],
@@ -30,7 +30,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct NodeName;
+pub(crate) struct NodeName;
 
 /// A filter that accepts only the named node. If that node does not exist, it refuses all nodes.
 struct NamedNode(Option<NodeIndex>);

@@ -13,11 +13,11 @@ use crate::framework::{
 use crate::model::PodKey;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-pub const NAME: &str = "NodePorts";
+pub(crate) const NAME: &str = "NodePorts";
 
 const REASON: &str = "node(s) didn't have free ports for the requested pod ports";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "rejects nodes on which a host port of the pod is in use",
     points: &[Point::Filter],
@@ -30,7 +30,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct NodePorts;
+pub(crate) struct NodePorts;
 
 /// The nodes on which one of the pod's host ports is in use.
 struct TakenPorts(Vec<NodeIndex>);

@@ -19,9 +19,9 @@ use crate::plugins::upstream::scored_resources::{
 };
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
-pub const NAME: &str = "NodeResourcesBalancedAllocation";
+pub(crate) const NAME: &str = "NodeResourcesBalancedAllocation";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "prefers nodes whose resources are then used to a similar degree",
     points: &[Point::Score],
@@ -34,7 +34,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct NodeResourcesBalancedAllocation {
+pub(crate) struct NodeResourcesBalancedAllocation {
     resources: Vec<ResourceSpec>,
 }
 

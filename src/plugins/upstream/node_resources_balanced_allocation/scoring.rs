@@ -14,7 +14,7 @@ const ADDABLE_BITS: u32 = PLAIN_BITS - 1;
 
 /// Computes the balance scores of the nodes for one pod.
 #[derive(Debug)]
-pub struct BalanceScore<'a> {
+pub(crate) struct BalanceScore<'a> {
     pub resources: Vec<ScoredResource<'a>>,
     pub nodes: &'a [NodeIndex],
 }

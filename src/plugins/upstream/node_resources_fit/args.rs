@@ -12,7 +12,7 @@ use crate::plugins::upstream::shape::{Shape, ShapePoint, validate_shape};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-pub struct NodeResourcesFitArgs {
+pub(crate) struct NodeResourcesFitArgs {
     /// Extended resources that the filter ignores.
     ignored_resources: Option<Vec<Str>>,
     /// Name prefixes, such as `example.com`, whose extended resources the filter ignores.
@@ -39,7 +39,7 @@ struct RatioArgs {
 const RATIO: &str = "scoringStrategy.requestedToCapacityRatio";
 
 impl NodeResourcesFitArgs {
-    pub fn compile(self) -> Result<NodeResourcesFit, ArgsError> {
+    pub(crate) fn compile(self) -> Result<NodeResourcesFit, ArgsError> {
         let resources = self.ignored_resources.unwrap_or_default();
         for (index, name) in resources.iter().enumerate() {
             if !is_label_key(name) {

@@ -15,14 +15,14 @@ use crate::snapshot::{NodeSet, View};
 
 /// The extended resources that the filter ignores.
 #[derive(Clone, Debug, Default)]
-pub struct Ignored {
+pub(crate) struct Ignored {
     pub resources: BTreeSet<Str>,
     pub groups: BTreeSet<Str>,
 }
 
 /// Checks that a node has room for everything that the pod requests.
 #[derive(Debug)]
-pub struct FitFilter<'a> {
+pub(crate) struct FitFilter<'a> {
     demands: Vec<Demand<'a>>,
 }
 
@@ -35,7 +35,7 @@ struct Shortfall {
 }
 
 impl Ignored {
-    pub fn contains(&self, resource: &str) -> bool {
+    pub(crate) fn contains(&self, resource: &str) -> bool {
         let group = resource.split('/').next().unwrap_or_default();
         let named = self.resources.contains(resource) || self.groups.contains(group);
         named && is_extended_resource_name(resource)
@@ -43,7 +43,7 @@ impl Ignored {
 }
 
 impl<'a> FitFilter<'a> {
-    pub fn new(requests: &'a Resources, ignored: &Ignored, view: &'a View<'a>) -> Self {
+    pub(crate) fn new(requests: &'a Resources, ignored: &Ignored, view: &'a View<'a>) -> Self {
         let asked = requests.iter().filter(|(name, _)| !ignored.contains(name));
         let demands = demands(asked, view);
         Self { demands }

@@ -22,11 +22,11 @@ use crate::model::Resources;
 use crate::plugins::upstream::scored_resources::{Taken, scored};
 use crate::snapshot::{NodeIndex, NodeInfo, PodInfo, View};
 
-pub const NAME: &str = "NodeResourcesFit";
+pub(crate) const NAME: &str = "NodeResourcesFit";
 
 const REASON_PODS: &str = "Too many pods";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "rejects nodes without enough free resources; prefers the emptiest",
     points: &[Point::Filter, Point::Score],
@@ -39,7 +39,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct NodeResourcesFit {
+pub(crate) struct NodeResourcesFit {
     ignored: Ignored,
     strategy: Strategy,
 }

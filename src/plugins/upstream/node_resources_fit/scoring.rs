@@ -16,14 +16,14 @@ const EXACT: i64 = 1 << EXACT_BITS;
 
 /// The scoring strategy: a rule, and the weighted resources to which it applies.
 #[derive(Clone, Debug)]
-pub struct Strategy {
+pub(crate) struct Strategy {
     pub rule: ScoringRule,
     pub resources: Vec<ResourceSpec>,
 }
 
 /// How the utilization of a resource is turned into a score.
 #[derive(Clone, Debug)]
-pub enum ScoringRule {
+pub(crate) enum ScoringRule {
     /// The more of the resource is free, the higher the score.
     LeastAllocated,
     /// The more of the resource is requested, the higher the score.
@@ -34,7 +34,7 @@ pub enum ScoringRule {
 
 /// Computes the allocation scores of the nodes for one pod.
 #[derive(Debug)]
-pub struct AllocationScore<'a> {
+pub(crate) struct AllocationScore<'a> {
     pub rule: &'a ScoringRule,
     pub resources: Vec<ScoredResource<'a>>,
     pub nodes: &'a [NodeIndex],

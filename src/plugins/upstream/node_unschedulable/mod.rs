@@ -14,11 +14,11 @@ use crate::model::{CORDONED, NO_SCHEDULE, Taint};
 use crate::snapshot::{NodeSet, PodInfo, View};
 use crate::steps::Command;
 
-pub const NAME: &str = "NodeUnschedulable";
+pub(crate) const NAME: &str = "NodeUnschedulable";
 
 const REASON: &str = "node(s) were unschedulable";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "rejects cordoned nodes",
     points: &[Point::Filter],
@@ -31,7 +31,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct NodeUnschedulable;
+pub(crate) struct NodeUnschedulable;
 
 /// A filter that refuses the cordoned nodes in this set.
 struct Cordoned<'a>(Cow<'a, NodeSet>);

@@ -16,13 +16,13 @@ use crate::snapshot::volumes::{NodeDrivers, VolumeId};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, PodVolume, View};
 use crate::steps::Action;
 
-pub const NAME: &str = "NodeVolumeLimits";
+pub(crate) const NAME: &str = "NodeVolumeLimits";
 
 const REASON: &str = "node(s) exceed max volume count";
 /// The end of the reason for a missing driver. The driver's name is put before it.
 const REASON_NO_DRIVER: &str = " CSI driver is not installed on the node";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "rejects nodes to which a CSI driver can attach no more volumes",
     points: &[Point::Filter],
@@ -35,7 +35,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct NodeVolumeLimits;
+pub(crate) struct NodeVolumeLimits;
 
 struct LimitFilter<'a> {
     view: &'a View<'a>,

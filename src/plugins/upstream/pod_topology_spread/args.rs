@@ -9,7 +9,7 @@ use crate::model::is_label_key;
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct PodTopologySpreadArgs {
+pub(crate) struct PodTopologySpreadArgs {
     /// The constraints for pods that have none of their own. They must have no selector, because it
     /// is derived from each pod's Services and controller. Allowed only with
     /// `defaultingType: List`.
@@ -19,7 +19,7 @@ pub struct PodTopologySpreadArgs {
 
 /// Where the default constraints come from, for pods that have none of their own.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-pub enum DefaultingType {
+pub(crate) enum DefaultingType {
     /// Use the built-in soft constraints over hosts and zones.
     #[default]
     #[serde(alias = "")]
@@ -29,7 +29,7 @@ pub enum DefaultingType {
 }
 
 impl PodTopologySpreadArgs {
-    pub fn validate(&self) -> Result<(), ArgsError> {
+    pub(crate) fn validate(&self) -> Result<(), ArgsError> {
         if self.defaulting_type == DefaultingType::System && !self.default_constraints.is_empty() {
             return Err(invalid(
                 "defaultingType".into(),

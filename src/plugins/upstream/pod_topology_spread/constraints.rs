@@ -14,12 +14,12 @@ use crate::model::{
 };
 use crate::snapshot::{MapSelector, NamespaceScope, Owners, PodInfo, PodQuery, View};
 
-pub const DO_NOT_SCHEDULE: &str = "DoNotSchedule";
-pub const SCHEDULE_ANYWAY: &str = "ScheduleAnyway";
+pub(crate) const DO_NOT_SCHEDULE: &str = "DoNotSchedule";
+pub(crate) const SCHEDULE_ANYWAY: &str = "ScheduleAnyway";
 
 /// A topology spread constraint with a compiled selector and with defaults filled in.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Constraint {
+pub(crate) struct Constraint {
     pub max_skew: i32,
     pub topology_key: Str,
     pub selector: Selector,
@@ -33,7 +33,7 @@ pub struct Constraint {
 
 /// Why the constraints of a pod cannot be compiled.
 #[derive(Debug, Error)]
-pub enum ConstraintError {
+pub(crate) enum ConstraintError {
     #[error(transparent)]
     Selector(#[from] SelectorError),
     #[error(
@@ -47,7 +47,7 @@ impl PodTopologySpread {
     /// Returns the pod's constraints whose `whenUnsatisfiable` is `action`. A pod without any
     /// constraints gets the default ones, but only if a Service or its controller provides a
     /// selector for them.
-    pub fn constraints(
+    pub(crate) fn constraints(
         &self,
         pod: &PodInfo,
         owners: &Owners,
@@ -69,7 +69,11 @@ impl PodTopologySpread {
 
     /// Like `constraints`, but does not give default constraints the selector that is derived from
     /// the pod's Services and controller.
-    pub fn stated(&self, pod: &PodInfo, action: &str) -> Result<Vec<Constraint>, SelectorError> {
+    pub(crate) fn stated(
+        &self,
+        pod: &PodInfo,
+        action: &str,
+    ) -> Result<Vec<Constraint>, SelectorError> {
         let constraints = if self.defaults_hold_for(pod) {
             &self.defaults
         } else {
@@ -78,7 +82,7 @@ impl PodTopologySpread {
         compile(constraints, &pod.labels, action)
     }
 
-    pub fn defaults_hold_for(&self, pod: &PodInfo) -> bool {
+    pub(crate) fn defaults_hold_for(&self, pod: &PodInfo) -> bool {
         pod.spec.topology_spread_constraints.is_empty()
     }
 }
@@ -87,7 +91,7 @@ impl Constraint {
     /// Returns the query for the pods that this constraint counts, or None if it counts no pods.
     /// Before Kubernetes 1.38, an empty selector counts no pods, although the incoming pod matches
     /// it.
-    pub fn counted(&self, pod: &PodInfo, view: &View<'_>) -> Option<PodQuery> {
+    pub(crate) fn counted(&self, pod: &PodInfo, view: &View<'_>) -> Option<PodQuery> {
         if (self.selector.is_everything() && !view.snapshot().has_rules_of_1_38())
             || self.selector.is_nothing()
         {

@@ -10,7 +10,7 @@ use crate::framework::{Filter, Refusals, Status};
 use crate::snapshot::{DomainSums, NodeSet, PodInfo, TopologyColumn, View};
 
 /// The hard constraints of a pod, each with the number of matching pods in each domain.
-pub struct SpreadFilter {
+pub(crate) struct SpreadFilter {
     counted: Vec<Counted>,
 }
 
@@ -22,7 +22,7 @@ struct Counted {
 }
 
 impl SpreadFilter {
-    pub fn new(pod: &PodInfo, view: &View<'_>, constraints: &[Constraint]) -> Self {
+    pub(crate) fn new(pod: &PodInfo, view: &View<'_>, constraints: &[Constraint]) -> Self {
         let inclusion = Inclusion::of(pod, view, constraints);
         let columns = constraints.iter().map(|constraint| view.topology(&constraint.topology_key));
         let columns: Vec<_> = columns.collect();

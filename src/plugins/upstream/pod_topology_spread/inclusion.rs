@@ -9,7 +9,7 @@ use crate::snapshot::{NodeSet, PodInfo, View};
 /// The nodes that the inclusion policies exclude for one pod. Each set is computed only if a
 /// constraint honors its policy, and is None if the policy cannot exclude any node.
 #[derive(Debug, Default)]
-pub struct Inclusion {
+pub(crate) struct Inclusion {
     /// The nodes that the pod's node selector and required node affinity do not allow.
     unwanted: Option<NodeSet>,
     /// The nodes with a taint that keeps the pod away.
@@ -17,7 +17,7 @@ pub struct Inclusion {
 }
 
 impl Inclusion {
-    pub fn of(pod: &PodInfo, view: &View<'_>, constraints: &[Constraint]) -> Self {
+    pub(crate) fn of(pod: &PodInfo, view: &View<'_>, constraints: &[Constraint]) -> Self {
         let asks = |honors: fn(&Constraint) -> bool| constraints.iter().any(honors);
         let cordons = Some(view.cordons())
             .filter(|nodes| !nodes.is_empty() && !node_unschedulable::tolerates(pod));
@@ -33,7 +33,7 @@ impl Inclusion {
 
     /// Returns the nodes that the constraint's inclusion policies exclude, as sets that may
     /// overlap.
-    pub fn left_out(&self, constraint: &Constraint) -> impl Iterator<Item = &NodeSet> {
+    pub(crate) fn left_out(&self, constraint: &Constraint) -> impl Iterator<Item = &NodeSet> {
         let unwanted = self.unwanted.as_ref().filter(|_| constraint.honors_affinity);
         let tainted = self.tainted.as_ref().filter(|_| constraint.honors_taints);
         unwanted.into_iter().chain(tainted)

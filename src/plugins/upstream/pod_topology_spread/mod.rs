@@ -24,13 +24,13 @@ use crate::framework::{
 };
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
-pub const NAME: &str = "PodTopologySpread";
+pub(crate) const NAME: &str = "PodTopologySpread";
 
 const REASON_SKEW: &str = "node(s) didn't match pod topology spread constraints";
 const REASON_LABEL: &str =
     "node(s) didn't match pod topology spread constraints (missing required label)";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "spreads matching pods evenly over topology domains",
     points: &[Point::Filter, Point::Score],
@@ -40,7 +40,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct PodTopologySpread {
+pub(crate) struct PodTopologySpread {
     /// The default constraints, for pods that have none of their own.
     defaults: Vec<TopologySpreadConstraint>,
     /// Whether `defaults` are the built-in ones. With these, nodes without a zone label are scored
@@ -49,7 +49,7 @@ pub struct PodTopologySpread {
 }
 
 impl PodTopologySpread {
-    pub fn new(args: PodTopologySpreadArgs) -> Result<Self, ArgsError> {
+    pub(crate) fn new(args: PodTopologySpreadArgs) -> Result<Self, ArgsError> {
         args.validate()?;
         let system_defaults = args.defaulting_type == DefaultingType::System;
         let defaults = if system_defaults {

@@ -10,7 +10,7 @@ use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, TopologyColumn, View}
 const HOSTNAME: &str = "kubernetes.io/hostname";
 
 /// The soft constraints of a pod, each with the number of matching pods in each domain.
-pub struct SpreadScore<'a> {
+pub(crate) struct SpreadScore<'a> {
     nodes: &'a [NodeIndex],
     /// For each node in `nodes`, whether it is ignored because it lacks a topology key. Empty if no
     /// node is ignored.
@@ -42,7 +42,7 @@ struct Slots<'a> {
 impl<'a> SpreadScore<'a> {
     /// Counts the matching pods. If `needs_all_keys` is true, nodes that lack the topology key of
     /// any constraint are ignored.
-    pub fn new(
+    pub(crate) fn new(
         pod: &PodInfo,
         view: &View<'_>,
         nodes: &'a [NodeIndex],

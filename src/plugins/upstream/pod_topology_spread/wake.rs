@@ -8,7 +8,7 @@ use crate::plugins::eligibility::RequiredNodeAffinity;
 use crate::snapshot::{NodeInfo, PodInfo};
 
 /// The hard constraints of a pending pod, prepared for deciding whether an event may help it.
-pub struct Wake<'a> {
+pub(crate) struct Wake<'a> {
     pod: &'a PodInfo,
     constraints: Vec<Constraint>,
     /// Whether the constraints are defaults. Their selector is not known here, so it is assumed to
@@ -18,7 +18,7 @@ pub struct Wake<'a> {
 
 /// Whether the event is about a pod in another namespace, which cannot help. This is checked first,
 /// because it is true for most events and is cheaper than compiling the constraints.
-pub fn is_of_other_namespace(pod: &PodInfo, event: &ClusterEvent<'_>) -> bool {
+pub(crate) fn is_of_other_namespace(pod: &PodInfo, event: &ClusterEvent<'_>) -> bool {
     match event {
         ClusterEvent::PodPlaced(other)
         | ClusterEvent::PodRemoved(other)
@@ -28,7 +28,7 @@ pub fn is_of_other_namespace(pod: &PodInfo, event: &ClusterEvent<'_>) -> bool {
 }
 
 impl<'a> Wake<'a> {
-    pub fn of(plugin: &PodTopologySpread, pod: &'a PodInfo) -> Result<Self, SelectorError> {
+    pub(crate) fn of(plugin: &PodTopologySpread, pod: &'a PodInfo) -> Result<Self, SelectorError> {
         Ok(Self {
             pod,
             constraints: plugin.stated(pod, DO_NOT_SCHEDULE)?,
@@ -36,7 +36,7 @@ impl<'a> Wake<'a> {
         })
     }
 
-    pub fn may_help(&self, event: &ClusterEvent<'_>) -> bool {
+    pub(crate) fn may_help(&self, event: &ClusterEvent<'_>) -> bool {
         match event {
             ClusterEvent::NodeAdded(node) | ClusterEvent::NodeRemoved(node) => self.counts(node),
             ClusterEvent::NodeUpdated { old, new } => self.node_changed(old, new),

@@ -11,9 +11,9 @@ use crate::framework::{Instance, QueueSortPlugin, Registration, decode_args};
 use crate::model::Instant;
 use crate::snapshot::PodInfo;
 
-pub const NAME: &str = "PrioritySort";
+pub(crate) const NAME: &str = "PrioritySort";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "sorts the queue by priority, then by the time when a pod was added",
     points: &[Point::QueueSort],
@@ -26,7 +26,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct PrioritySort;
+pub(crate) struct PrioritySort;
 
 impl QueueSortPlugin for PrioritySort {
     fn key(&self, pod: &PodInfo, since: Instant) -> (i64, u64) {

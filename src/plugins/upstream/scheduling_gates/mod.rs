@@ -14,9 +14,9 @@ use crate::model::PodKey;
 use crate::snapshot::PodInfo;
 use crate::steps::Command;
 
-pub const NAME: &str = "SchedulingGates";
+pub(crate) const NAME: &str = "SchedulingGates";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "keeps pods with scheduling gates out of the queue",
     points: &[Point::PreEnqueue],
@@ -29,7 +29,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct SchedulingGates;
+pub(crate) struct SchedulingGates;
 
 impl PreEnqueuePlugin for SchedulingGates {
     fn pre_enqueue(&self, pod: &PodInfo) -> Status {

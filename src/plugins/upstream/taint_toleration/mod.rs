@@ -22,13 +22,13 @@ use crate::plugins::reaching_claims_of;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::{Command, Step};
 
-pub const NAME: &str = "TaintToleration";
+pub(crate) const NAME: &str = "TaintToleration";
 
 const REASON: &str = "node(s) had untolerated taint(s)";
 /// The most distinct sets of taints for which advice is tried. Each try runs all filters.
 const TAINTS_TRIED_MAX: usize = 8;
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "rejects nodes with taints that the pod does not tolerate",
     points: &[Point::Filter, Point::Score],
@@ -41,7 +41,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct TaintToleration;
+pub(crate) struct TaintToleration;
 
 /// A filter that refuses the nodes in these disjoint sets.
 struct Tainted<'a>(Vec<&'a NodeSet>);

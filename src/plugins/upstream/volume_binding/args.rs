@@ -10,7 +10,7 @@ use crate::plugins::upstream::shape::{Shape, ShapePoint, validate_shape};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-pub struct VolumeBindingArgs {
+pub(crate) struct VolumeBindingArgs {
     /// How long to wait for a pod's claims to become bound.
     bind_timeout_seconds: Option<i64>,
     /// Maps the share of a node's storage that would be used to the node's score.
@@ -20,7 +20,7 @@ pub struct VolumeBindingArgs {
 const BIND_TIMEOUT_SECONDS_DEFAULT: i64 = 600;
 
 impl VolumeBindingArgs {
-    pub fn compile(self) -> Result<VolumeBinding, ArgsError> {
+    pub(crate) fn compile(self) -> Result<VolumeBinding, ArgsError> {
         let seconds = self.bind_timeout_seconds.unwrap_or(BIND_TIMEOUT_SECONDS_DEFAULT);
         let timeout = u64::try_from(seconds).map_err(|_| ArgsError::Invalid {
             field: "bindTimeoutSeconds".to_owned(),

@@ -34,7 +34,7 @@ use crate::framework::{
 use crate::model::Str;
 use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, PodInfo, Snapshot, View};
 
-pub const NAME: &str = "VolumeBinding";
+pub(crate) const NAME: &str = "VolumeBinding";
 
 const REASON_NODE_CONFLICT: &str = "node(s) didn't match PersistentVolume's node affinity";
 const REASON_BIND_CONFLICT: &str = "node(s) didn't find available persistent volumes to bind";
@@ -45,7 +45,7 @@ const REASON_IMMEDIATE: &str = "pod has unbound immediate PersistentVolumeClaims
 /// The word for a claim in the reasons for refusing a pod.
 const REASON_MISSING: &str = "persistentvolumeclaim";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "selects nodes that can use the volumes of the pod, and binds its claims",
     points: &[Point::Filter, Point::Score, Point::Reserve, Point::PreBind],
@@ -67,7 +67,7 @@ pub const REGISTRATION: Registration = Registration {
 const SLOW_POLL: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
-pub struct VolumeBinding {
+pub(crate) struct VolumeBinding {
     /// How long to wait for a pod's claims to become bound.
     timeout: Duration,
     shape: Shape,

@@ -11,7 +11,7 @@ use crate::framework::{
 use crate::model::{PodKey, Str};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-pub const NAME: &str = "VolumeRestrictions";
+pub(crate) const NAME: &str = "VolumeRestrictions";
 
 const REASON_DISK: &str = "node(s) had no available disk";
 const REASON_IN_USE: &str = "node(s) unavailable due to PersistentVolumeClaim with \
@@ -19,7 +19,7 @@ const REASON_IN_USE: &str = "node(s) unavailable due to PersistentVolumeClaim wi
 /// The access mode of a claim that one pod alone may use.
 const ONE_POD: &str = "ReadWriteOncePod";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "rejects nodes if another pod uses a disk or claim exclusively",
     points: &[Point::Filter],
@@ -32,7 +32,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct VolumeRestrictions;
+pub(crate) struct VolumeRestrictions;
 
 struct RestrictionFilter {
     /// The nodes on which a disk of the pod is taken.

@@ -17,7 +17,7 @@ use crate::plugins::reaching_claims_of;
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
 use crate::snapshot::{NodeSet, NodeTable, PodInfo, View, VolumesView};
 
-pub const NAME: &str = "VolumeZone";
+pub(crate) const NAME: &str = "VolumeZone";
 
 const REASON: &str = "node(s) had no available volume zone";
 /// The zone and region labels that a volume can have, each paired with its current name.
@@ -30,7 +30,7 @@ const LABELS: [(&str, &str); 4] = [
 /// The separator between zones in the label of a volume that is in several zones.
 const DELIMITER: &str = "__";
 
-pub const REGISTRATION: Registration = Registration {
+pub(crate) const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "rejects nodes outside the zones of the volumes of the pod",
     points: &[Point::Filter],
@@ -43,7 +43,7 @@ pub const REGISTRATION: Registration = Registration {
 };
 
 #[derive(Debug)]
-pub struct VolumeZone;
+pub(crate) struct VolumeZone;
 
 /// A zone or region label of a volume. A node must have one of `values` for `key`, or else for
 /// `new_key`.

@@ -49,7 +49,7 @@ pub struct Trouble {
 }
 
 impl Day {
-    pub fn draw(seed: u64) -> Self {
+    pub(crate) fn draw(seed: u64) -> Self {
         let dice = &mut ChaCha8Rng::seed_from_u64(seed);
         let count = if dice.random_bool(0.1) { BURST } else { dice.random_range(1..=3) };
         let mut nodes = Vec::new();
@@ -111,12 +111,12 @@ impl Day {
     }
 
     /// By then, each database has had the time for its volumes and for the longest wait.
-    pub fn end(&self) -> Duration {
+    pub(crate) fn end(&self) -> Duration {
         let volumes = self.databases.iter().map(|it| it.volume_times.iter().sum::<Duration>());
         volumes.max().unwrap() + Duration::from_secs(25 * 60)
     }
 
-    pub fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         let Self { seed, databases, taints, slow, failing, flood, .. } = self;
         let volume = databases.iter().flat_map(|it| it.volume_times).max().unwrap();
         let taints: Vec<_> = taints.iter().map(|(time, key, _)| (key, time)).collect();

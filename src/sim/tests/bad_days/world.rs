@@ -71,7 +71,7 @@ enum Happening {
 }
 
 impl<'a> World<'a> {
-    pub fn new(day: &'a Day, is_quorate: bool) -> Self {
+    pub(crate) fn new(day: &'a Day, is_quorate: bool) -> Self {
         let registry = registry();
         let settings = PlacerSettings::read(None, &registry).unwrap();
         let mut parity = settings.stock_rival().unwrap();
@@ -97,7 +97,7 @@ impl<'a> World<'a> {
     }
 
     /// Returns the members of each database.
-    pub fn play(mut self) -> Vec<Vec<Fate>> {
+    pub(crate) fn play(mut self) -> Vec<Vec<Fate>> {
         self.begin();
         while self.now < at(self.day.end()) && !self.fates.iter().flatten().all(|it| it.is_bound) {
             while let Some((_, happening)) = self.agenda.pop_due(self.now) {

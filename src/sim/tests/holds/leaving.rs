@@ -3,13 +3,13 @@
 use serde_json::json;
 
 use super::{SECOND, holds, with_disk};
-use crate::api::{DEFAULT_SCHEDULER, Kind};
+use crate::api::creation::REVISION;
+use crate::api::{Change, DEFAULT_SCHEDULER, Kind, ObjectChange};
 use crate::groups::admission::NAMESPACE_LABEL;
 use crate::model::{CORDONED, PodKey};
 use crate::placement::HOST;
-use crate::scheduler::{Change, Event, ObjectChange};
+use crate::scheduler::Event;
 use crate::sim::tests::site::{Site, host, ready};
-use crate::snapshot::REVISION;
 use crate::testing::namespace;
 use crate::testing::storage::{claim, volume};
 

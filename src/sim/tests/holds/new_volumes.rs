@@ -2,13 +2,15 @@
 
 use super::rivals::{app, rival, waiting_for_volume};
 use super::{HOLDS, SECOND, holds, is_creation, with_disk};
+use crate::api::Kind;
 use crate::api::hold::HELD_BECAUSE;
 use crate::model::{CORDONED, PodKey};
 use crate::placement::{HOST, ZONE};
-use crate::scheduler::{Audit, Event, Kind, Op, Outcome, Reply};
+use crate::scheduler::{Event, Op, Outcome, Reply};
 use crate::sim::tests::site::{MINUTE, Site, host, web};
 use crate::testing::PodBuilder;
 use crate::testing::storage::{claim, volume};
+use crate::watch::Audit;
 
 impl Site {
     /// Binds `data-0` now to a volume in zone a, which was ordered for `a1`.

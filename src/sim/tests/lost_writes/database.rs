@@ -18,13 +18,13 @@ pub struct Database {
 }
 
 impl Database {
-    pub fn new(size: usize, primary: usize) -> Self {
+    pub(crate) fn new(size: usize, primary: usize) -> Self {
         Self { positions: vec![0; size], newest: 0, primary: Some(primary), election_at: None }
     }
 
     /// The `running` members work from now on. Returns a member that takes over without the newest
     /// writes.
-    pub fn run(&mut self, running: &[usize], now: Instant) -> Option<usize> {
+    pub(crate) fn run(&mut self, running: &[usize], now: Instant) -> Option<usize> {
         self.primary = self.primary.filter(|primary| running.contains(primary));
         let mut stale = None;
         if self.primary.is_some() || running.is_empty() {

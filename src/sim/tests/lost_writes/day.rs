@@ -79,7 +79,7 @@ struct Script {
 
 impl Day {
     /// CloudNativePG on roomy hosts with network disks, a rolling upgrade, and one failure.
-    pub fn ordinary(seed: u64) -> Self {
+    pub(crate) fn ordinary(seed: u64) -> Self {
         let dice = &mut ChaCha8Rng::seed_from_u64(seed);
         let size = dice.random_range(2..=3);
         let hosts = dice.random_range(2..=4);
@@ -104,7 +104,7 @@ impl Day {
     }
 
     /// Patroni, and troubles that overlap.
-    pub fn bad(seed: u64) -> Self {
+    pub(crate) fn bad(seed: u64) -> Self {
         let mut dice = ChaCha8Rng::seed_from_u64(seed);
         let size = pick(&mut dice, &[2, 2, 3, 3, 3, 4]);
         let hosts = size + pick(&mut dice, &[0, 0, 0, 1]);

@@ -97,7 +97,7 @@ enum Due {
 }
 
 impl<'a> World<'a> {
-    pub fn new(day: &'a Day, strategy: Strategy) -> Self {
+    pub(crate) fn new(day: &'a Day, strategy: Strategy) -> Self {
         let size = day.start_times.len();
         let hosts = (0..day.hosts.len()).cycle().take(size);
         let mut world = Self {
@@ -118,7 +118,7 @@ impl<'a> World<'a> {
         world
     }
 
-    pub fn play(mut self) -> Played {
+    pub(crate) fn play(mut self) -> Played {
         while self.site.now <= self.end || self.upgrade.is_some() || !self.is_whole() {
             let log = &self.played.log;
             assert!(self.site.now < self.end.plus(RECOVERS_WITHIN), "{:?}\n{log:#?}", self.day);
@@ -137,12 +137,12 @@ impl<'a> World<'a> {
         self.played
     }
 
-    pub fn pod(&self, member: usize) -> Option<&api::Pod> {
+    pub(crate) fn pod(&self, member: usize) -> Option<&api::Pod> {
         self.site.api.pod(&key_of(member))
     }
 
     /// The API server can show a pod as ready whose host is off.
-    pub fn runs(&self, member: usize) -> bool {
+    pub(crate) fn runs(&self, member: usize) -> bool {
         self.pod(member).is_some_and(is_healthy)
             && self.members[member].host.is_some_and(|host| self.hosts[host].is_on)
     }
@@ -196,7 +196,7 @@ impl<'a> World<'a> {
         self.site.see_json(Some(Kind::StatefulSet), json!({"metadata": metadata, "spec": spec}));
     }
 
-    pub fn schedule(&mut self, after: Duration, happening: Happening) {
+    pub(crate) fn schedule(&mut self, after: Duration, happening: Happening) {
         let time = self.site.now.plus(after);
         self.agenda.push(time, Due::Scripted(happening));
         self.end = self.end.max(time);
@@ -374,7 +374,7 @@ impl<'a> World<'a> {
         (0..self.members.len()).filter(is_pending).collect()
     }
 
-    pub fn start(&mut self, member: usize) {
+    pub(crate) fn start(&mut self, member: usize) {
         let life = &self.members[member];
         if life.gone_at.is_some() || !self.hosts[life.host.unwrap()].is_on {
             return;
@@ -387,7 +387,7 @@ impl<'a> World<'a> {
         });
     }
 
-    pub fn delete(&mut self, member: usize) {
+    pub(crate) fn delete(&mut self, member: usize) {
         if self.members[member].host.is_none() {
             self.remove(member);
         } else if self.members[member].gone_at.is_none() {
@@ -450,7 +450,7 @@ impl<'a> World<'a> {
         }
     }
 
-    pub fn members_on(&self, host: usize) -> Vec<usize> {
+    pub(crate) fn members_on(&self, host: usize) -> Vec<usize> {
         (0..self.members.len()).filter(|member| self.members[*member].host == Some(host)).collect()
     }
 

@@ -3,10 +3,11 @@
 use serde_json::json;
 
 use super::{full, labelled};
+use crate::api::ObjectChange;
 use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::model::PodKey;
 use crate::placement::{HOST, ZONE};
-use crate::scheduler::{Event, ObjectChange};
+use crate::scheduler::Event;
 use crate::sim::tests::holds::{SECOND, events};
 use crate::sim::tests::one_answer::advice_for_third;
 use crate::sim::tests::site::{MINUTE, Site, host, member, ready};

@@ -18,7 +18,7 @@ pub(super) struct Budgets {
 
 impl Budgets {
     /// Adds a budget. It is published together with its first status.
-    pub fn add(&mut self, mut budget: PodDisruptionBudget) {
+    pub(crate) fn add(&mut self, mut budget: PodDisruptionBudget) {
         let selector = budget.spec.selector.as_ref().and_then(|selector| selector.compile().ok());
         budget.metadata.generation = 1;
         budget.status = PodDisruptionBudgetStatus::default();
@@ -26,12 +26,12 @@ impl Budgets {
         self.by_key.insert(budget.key(), (selector.unwrap_or_else(Selector::nothing), budget));
     }
 
-    pub fn remove(&mut self, key: &PodKey) {
+    pub(crate) fn remove(&mut self, key: &PodKey) {
         self.by_key.remove(key);
     }
 
     /// A pod in this namespace has changed.
-    pub fn touch(&mut self, namespace: &Str) {
+    pub(crate) fn touch(&mut self, namespace: &Str) {
         self.outdated.insert(namespace.clone());
     }
 }

@@ -44,12 +44,12 @@ pub(super) enum Purpose {
 }
 
 impl Drain {
-    pub fn is_removal(&self) -> bool {
+    pub(crate) fn is_removal(&self) -> bool {
         !matches!(self.purpose, Purpose::Reboot { .. })
     }
 
     /// Keeps new pods off the node.
-    pub fn close(&self, node: &mut api::Node) {
+    pub(crate) fn close(&self, node: &mut api::Node) {
         let keys: &[&str] = match self.purpose {
             Purpose::Reboot { .. } => &[CORDONED],
             Purpose::ScaleDown => &[TO_BE_DELETED, CORDONED],

@@ -93,7 +93,7 @@ struct Verdict {
 }
 
 impl<'a> Judge<'a> {
-    pub fn new(script: &'a Script, topology: &'a Topology, duration: Duration) -> Self {
+    pub(crate) fn new(script: &'a Script, topology: &'a Topology, duration: Duration) -> Self {
         let mut snapshots = [Snapshot::default(), Snapshot::default()];
         for snapshot in &mut snapshots {
             snapshot.set_presets(Some(script.presets.catalogue()));
@@ -118,7 +118,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Takes in the objects that tell the domains, and the rules and sizes of databases.
-    pub fn observe(&mut self, change: &ObjectChange) {
+    pub(crate) fn observe(&mut self, change: &ObjectChange) {
         let mut change = change.clone();
         match &mut change {
             // Whether a node works shows in the members that it has.
@@ -142,7 +142,7 @@ impl<'a> Judge<'a> {
     }
 
     /// A database that counts from `now` is already running.
-    pub fn count_from(&mut self, key: &GroupKey, plan: &Str, from: Instant, now: Instant) {
+    pub(crate) fn count_from(&mut self, key: &GroupKey, plan: &Str, from: Instant, now: Instant) {
         let new = JudgedDatabase {
             plan: plan.clone(),
             ordered: Some(now),
@@ -156,7 +156,7 @@ impl<'a> Judge<'a> {
         database.ordered = database.ordered.filter(|_| from > now);
     }
 
-    pub fn stop_counting(&mut self, key: &GroupKey, now: Instant) {
+    pub(crate) fn stop_counting(&mut self, key: &GroupKey, now: Instant) {
         self.update(now);
         self.count(&name_of(key), now);
         self.count_startup(&name_of(key), now);
@@ -164,16 +164,16 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether a member with a new volume has data to copy.
-    pub fn has_data(&self, key: &GroupKey, now: Instant) -> bool {
+    pub(crate) fn has_data(&self, key: &GroupKey, now: Instant) -> bool {
         let database = self.databases.get(&name_of(key));
         database.is_some_and(|database| database.has_served && database.delivered <= now)
     }
 
-    pub fn add_pending(&mut self, plan: &Str, waited: Duration) {
+    pub(crate) fn add_pending(&mut self, plan: &Str, waited: Duration) {
         self.by_plan.entry(plan.clone()).or_default().pending += waited;
     }
 
-    pub fn set_member(&mut self, index: usize, nodes: Option<Nodes>, has_copy: bool) {
+    pub(crate) fn set_member(&mut self, index: usize, nodes: Option<Nodes>, has_copy: bool) {
         let old = std::mem::replace(&mut self.members[index], nodes.clone());
         let replica = &self.script.replicas[index];
         if std::mem::replace(&mut self.copies[index], has_copy) != has_copy || old != nodes {
@@ -199,7 +199,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Judges the databases that have changed.
-    pub fn update(&mut self, now: Instant) {
+    pub(crate) fn update(&mut self, now: Instant) {
         let mut touched = std::mem::take(&mut self.touched);
         let clients = touched.iter().filter_map(|key| self.clients.get(key)).flatten();
         touched.extend(clients.cloned().collect::<Vec<_>>());
@@ -229,7 +229,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    pub fn finish(&mut self, now: Instant) {
+    pub(crate) fn finish(&mut self, now: Instant) {
         for key in self.script.groups.keys() {
             self.count(&name_of(key), now);
             self.count_startup(&name_of(key), now);

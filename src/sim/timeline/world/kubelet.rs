@@ -5,9 +5,9 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::{PodId, Timer, World};
+use crate::api::creation::ephemeral_claims;
 use crate::api::{self, Object};
 use crate::model::Instant;
-use crate::offline::expand::ephemeral_claims;
 use crate::scheduler::Event;
 use crate::sim::controllers::{admits, set_ready};
 

@@ -137,7 +137,7 @@ impl PodId {
 }
 
 impl<'a> World<'a> {
-    pub fn new(
+    pub(crate) fn new(
         script: &'a Script,
         timeline: &Timeline,
         topology: &'a Topology,
@@ -182,7 +182,7 @@ impl<'a> World<'a> {
     }
 
     /// Plays the whole script. Calls `progress` after each day.
-    pub fn run(&mut self, progress: &dyn Fn()) {
+    pub(crate) fn run(&mut self, progress: &dyn Fn()) {
         self.start();
         let mut days = 0;
         while self.now < self.end {
@@ -199,7 +199,7 @@ impl<'a> World<'a> {
     }
 
     /// Whether a plan was ordered, and the judge has found no database in it.
-    pub fn has_overlooked(&self, plan: &Str) -> bool {
+    pub(crate) fn has_overlooked(&self, plan: &Str) -> bool {
         let is_ordered = self.script.events.iter().any(|(at, event)| {
             matches!(event, Scripted::Create { workload, .. }
                 if *at < self.end && self.script.workloads[*workload].plan == *plan)

@@ -33,17 +33,17 @@ pub(super) struct Host {
 }
 
 impl Host {
-    pub fn all(cluster: &Objects) -> BTreeMap<Str, Self> {
+    pub(crate) fn all(cluster: &Objects) -> BTreeMap<Str, Self> {
         let hosts = cluster.nodes.iter().map(|node| Self::new(node.clone()));
         hosts.map(|host| (host.node.metadata.name.clone(), host)).collect()
     }
 
-    pub fn new(node: api::Node) -> Self {
+    pub(crate) fn new(node: api::Node) -> Self {
         let is_broken = NodeInfo::new(&node).is_not_ready();
         Self { node, outages: 0, is_broken, missed_at: None, boots: 0 }
     }
 
-    pub fn is_up(&self) -> bool {
+    pub(crate) fn is_up(&self) -> bool {
         self.outages == 0 && !self.is_broken
     }
 }

@@ -11,12 +11,10 @@ use super::judge::Totals;
 use crate::model::Str;
 use crate::placement::Topology;
 use crate::sim::databases::{Databases, add_pods};
-use crate::sim::input::Notes;
-use crate::sim::input::immediate_claims;
+use crate::sim::input::{Notes, immediate_claims};
 use crate::sim::strategy::Strategy;
 use crate::sim::summary::{Figures, Summary};
-use crate::sim::timeline::script::EXISTING;
-use crate::sim::timeline::script::Script;
+use crate::sim::timeline::script::{EXISTING, Script};
 
 pub(crate) const SCHEMA: &str = "quorate.dev/simulate-timeline/v1";
 
@@ -171,11 +169,11 @@ impl StrategyReport {
     }
 
     /// The times of the databases that the cluster has from the start; none without any.
-    pub fn existing_times(&self) -> Option<&DatabaseTimes> {
+    pub(crate) fn existing_times(&self) -> Option<&DatabaseTimes> {
         self.plans.get(EXISTING).filter(|_| !self.existing.is_empty())
     }
 
-    pub fn figures(&self) -> Figures {
+    pub(crate) fn figures(&self) -> Figures {
         let mut figures = vec![
             ("pending", self.pending as u64),
             ("exposedSeconds", self.times.exposed_seconds),

@@ -44,7 +44,7 @@ struct Running {
 }
 
 impl Schedulers {
-    pub fn new(
+    pub(crate) fn new(
         contender: &Contender,
         settings: &PlacerSettings,
         registry: &Registry,
@@ -81,7 +81,7 @@ impl Schedulers {
         Ok(Self { running: schedulers.into_iter().map(start).collect(), for_members, filters })
     }
 
-    pub fn observe(&mut self, now: Instant, event: Event) {
+    pub(crate) fn observe(&mut self, now: Instant, event: Event) {
         let Some((kube_scheduler, others)) = self.running.split_first_mut() else { return };
         for running in others {
             running.observe(now, event.clone());
@@ -90,7 +90,7 @@ impl Schedulers {
     }
 
     /// When a scheduler has something to do.
-    pub fn next_wake(&self, now: Instant, changed_at: Instant) -> Option<Instant> {
+    pub(crate) fn next_wake(&self, now: Instant, changed_at: Instant) -> Option<Instant> {
         // kube-scheduler tries pending pods again every few minutes. After one such attempt in a
         // cluster that has not changed, more of them would only cost time.
         let last_attempt = changed_at.plus(UNSCHEDULABLE_MAX + BACKOFF_OVER);
@@ -102,7 +102,7 @@ impl Schedulers {
     }
 
     /// A hash of all decisions.
-    pub fn decisions_hash(&self) -> String {
+    pub(crate) fn decisions_hash(&self) -> String {
         let mut hash = Xxh3::new();
         for running in &self.running {
             hash.update(running.scheduler.decisions_hash().as_bytes());

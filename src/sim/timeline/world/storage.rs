@@ -17,7 +17,7 @@ const PROVISIONING: Duration = Duration::from_secs(2);
 pub(super) struct Reach(Vec<NodeTerms>);
 
 impl Reach {
-    pub fn includes(&self, node: &api::Node) -> bool {
+    pub(crate) fn includes(&self, node: &api::Node) -> bool {
         let api::ObjectMeta { name, labels, .. } = &node.metadata;
         self.0.iter().all(|terms| terms.matches(name, labels).unwrap_or(false))
     }

@@ -28,7 +28,7 @@ fn facts(objects: &Objects) -> (Vec<String>, usize) {
         format!("{} {:?}", pod.key, rule_on_eviction(&view, &domains, pod, &BTreeSet::new()))
     });
     let mut survey = Survey::default();
-    let totals = (0..100).find_map(|_| survey.step(&view, &domains, 1)).unwrap();
+    let totals = (0..100).find_map(|_| survey.step(&view, &domains, 1, |_, _| {})).unwrap();
     (groups.chain(rulings).collect(), totals.down)
 }
 

@@ -81,7 +81,7 @@ enum PodEvent {
 }
 
 impl Autoscaler {
-    pub fn new(settings: Option<&AutoscalerSettings>, nodes: &[api::Node]) -> Self {
+    pub(crate) fn new(settings: Option<&AutoscalerSettings>, nodes: &[api::Node]) -> Self {
         let settings = settings.filter(|settings| settings.extra_nodes > 0);
         Self {
             pools: settings.map(|settings| Pool::all(settings, nodes)).unwrap_or_default(),
@@ -100,7 +100,7 @@ impl Autoscaler {
     }
 
     /// Answers `FindScaleUp` from the events of a pod.
-    pub fn find_scale_up(&self, uid: &Str, reply: &mut Reply) {
+    pub(crate) fn find_scale_up(&self, uid: &Str, reply: &mut Reply) {
         reply.outcome = Outcome::Applied(self.promises.get(uid).map(|reason| (*reason).into()));
         if let Some(PodEvent::Refusal(text)) = self.events.get(uid) {
             reply.message = text.clone();

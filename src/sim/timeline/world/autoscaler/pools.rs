@@ -46,7 +46,7 @@ pub(super) struct Machine {
 }
 
 impl Pool {
-    pub fn all(settings: &AutoscalerSettings, nodes: &[api::Node]) -> Vec<Self> {
+    pub(crate) fn all(settings: &AutoscalerSettings, nodes: &[api::Node]) -> Vec<Self> {
         let mut pools: BTreeMap<_, Self> = BTreeMap::new();
         for node in nodes {
             let name = &node.metadata.name;
@@ -65,17 +65,17 @@ impl Pool {
         pools.into_values().collect()
     }
 
-    pub fn new(name: Str, templates: Vec<api::Node>) -> Self {
+    pub(crate) fn new(name: Str, templates: Vec<api::Node>) -> Self {
         Self { name, description: templates.first().cloned(), templates, ..Self::default() }
     }
 
-    pub fn add_first(&mut self, node: &Str, template: usize) {
+    pub(crate) fn add_first(&mut self, node: &Str, template: usize) {
         self.first.push(node.clone());
         self.machines.insert(node.clone(), Machine { template, role: Some(node.clone()) });
     }
 
     /// Adds a machine in the zone that has the fewest, and returns its name.
-    pub fn order(&mut self) -> Str {
+    pub(crate) fn order(&mut self) -> Str {
         let machines = || self.machines.values();
         let copies = |index: &usize| machines().filter(|other| other.template == *index).count();
         let template = (0..self.templates.len()).min_by_key(copies).unwrap_or(0);
@@ -86,7 +86,7 @@ impl Pool {
     }
 
     /// Gives the roles of removed nodes to machines that have none.
-    pub fn pass_roles(&mut self) {
+    pub(crate) fn pass_roles(&mut self) {
         let mut vacant = self.first.clone();
         vacant.retain(|first| self.node_for(first).is_none());
         for machine in self.machines.values_mut().filter(|machine| machine.role.is_none()) {
@@ -94,13 +94,13 @@ impl Pool {
         }
     }
 
-    pub fn node_for(&self, role: &Str) -> Option<&Str> {
+    pub(crate) fn node_for(&self, role: &Str) -> Option<&Str> {
         let mut machines = self.machines.iter();
         machines.find(|(_, machine)| machine.role.as_ref() == Some(role)).map(|(name, _)| name)
     }
 
     /// Makes it a NodePool of Karpenter, unless its nodes name one already.
-    pub fn hand_to_karpenter(&mut self) {
+    pub(crate) fn hand_to_karpenter(&mut self) {
         let Some(template) = self.templates.first() else { return };
         let api::ObjectMeta { name, labels, .. } = &template.metadata;
         if labels.contains_key(POOL_LABEL) {
@@ -125,7 +125,7 @@ impl Pool {
     }
 
     /// Its object, if that has to change.
-    pub fn next_object(&mut self, target: usize, ready: usize) -> Option<CustomResource> {
+    pub(crate) fn next_object(&mut self, target: usize, ready: usize) -> Option<CustomResource> {
         let manifest = self.manifest.as_ref()?;
         if self.shown.replace([target, ready]) == Some([target, ready]) {
             return None;

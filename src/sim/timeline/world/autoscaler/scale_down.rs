@@ -34,7 +34,7 @@ const DO_NOT_DISRUPT: &str = "karpenter.sh/do-not-disrupt";
 
 impl Autoscaler {
     /// The taint with which Cluster Autoscaler steers pods away from an unneeded node.
-    pub fn soft_taint(&self, node: &Str) -> Option<Taint> {
+    pub(crate) fn soft_taint(&self, node: &Str) -> Option<Taint> {
         let is_candidate = !self.is_karpenter && self.unneeded.contains_key(node);
         is_candidate.then(|| taint(CANDIDATE, PREFER_NO_SCHEDULE))
     }

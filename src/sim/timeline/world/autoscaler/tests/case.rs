@@ -6,11 +6,11 @@ use serde_json::{Value, json};
 
 use super::super::pools::Pool;
 use super::trouble::Trouble;
+use crate::api::creation::admit;
 use crate::api::decode::{Format, decode};
 use crate::api::{self, Objects};
 use crate::groups::Presets;
 use crate::model::Instant;
-use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::placement::{HOST, ZONE};
 use crate::sim::timeline::script::{Script, Scripted};

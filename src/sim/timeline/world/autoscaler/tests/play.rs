@@ -80,17 +80,17 @@ struct Observer<'a> {
 }
 
 impl Played {
-    pub fn is_safe(&self) -> bool {
+    pub(crate) fn is_safe(&self) -> bool {
         self.databases.iter().all(|fate| fate.is_safe && !fate.has_shared)
     }
 
-    pub fn restarts(&self) -> usize {
+    pub(crate) fn restarts(&self) -> usize {
         self.databases.iter().map(|fate| fate.restarts).sum()
     }
 }
 
 impl Case {
-    pub fn play(&self, mode: Mode) -> Played {
+    pub(crate) fn play(&self, mode: Mode) -> Played {
         let databases = vec![Fate::default(); self.databases.len()];
         let mut observer = Observer {
             case: self,

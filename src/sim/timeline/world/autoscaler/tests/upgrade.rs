@@ -15,13 +15,13 @@ pub(super) struct Upgrade {
 }
 
 impl Upgrade {
-    pub fn new(world: &mut World<'_>, at: Instant) -> Self {
+    pub(crate) fn new(world: &mut World<'_>, at: Instant) -> Self {
         let old = world.hosts.keys().rev().cloned().collect();
         wake(world, at);
         Self { next_step: at, old, successor: None }
     }
 
-    pub fn step(&mut self, world: &mut World<'_>) {
+    pub(crate) fn step(&mut self, world: &mut World<'_>) {
         let Some(old) = self.old.last().filter(|_| self.next_step <= world.now) else { return };
         self.next_step = world.now.plus(POLL);
         wake(world, self.next_step);
