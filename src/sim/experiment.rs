@@ -9,14 +9,13 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
 pub(super) use self::short::POOL;
 use self::taints::check_taints;
 use super::error::ExperimentError;
-use super::placer::Placer;
 use super::scaling::Scaling;
 use super::strategy::Strategy;
 use super::workloads::{COUNT_MAX, Workload};
@@ -70,12 +69,9 @@ pub struct Experiment {
     pub trace: Option<Trace>,
     #[serde(default)]
     pub arrivals: Arrivals,
-    /// The schedulers of other strategies to place the same pods.
-    #[serde(default, deserialize_with = "placers")]
-    pub compare: Vec<Placer>,
-    /// These strategies. Some differ only in the constraints that they add.
-    #[serde(skip)]
-    pub(crate) strategies: Vec<Strategy>,
+    /// Other strategies to place the same pods.
+    #[serde(default)]
+    pub(crate) compare: Vec<Strategy>,
     /// Many similar workloads.
     #[serde(default)]
     pub workloads: Vec<Workload>,
@@ -85,10 +81,6 @@ pub struct Experiment {
     /// Runs with only a part of the nodes. By default, one run with all nodes.
     #[serde(default)]
     pub runs: Vec<Run>,
-}
-
-fn placers<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Placer>, D::Error> {
-    Ok(Vec::deserialize(from)?.into_iter().map(Placer::of).collect())
 }
 
 /// Equal nodes with the names `<name>-<number>`.
@@ -156,10 +148,7 @@ impl Experiment {
 
     /// Reads the text of an experiment. Errors contain the path.
     pub fn parse(text: &str, file: &Path) -> Result<Self, ExperimentError> {
-        let mut experiment: Self = parse_document(text, file)?;
-        // serde cannot fill two fields from one key. The line above has refused a wrong name.
-        let document: Value = serde_saphyr::from_str(text).unwrap_or_default();
-        experiment.strategies = Vec::deserialize(&document["compare"]).unwrap_or_default();
+        let experiment: Self = parse_document(text, file)?;
         experiment.validate(file)?;
         Ok(experiment)
     }

@@ -80,7 +80,7 @@ impl Simulation {
         simulation.notes = notes;
         if let Some((experiment, _)) = experiment {
             simulation.compare =
-                experiment.strategies.iter().copied().map(Contender::built_in).collect();
+                experiment.compare.iter().copied().map(Contender::built_in).collect();
             simulation.seed = experiment.seed;
             simulation.interval = Some(experiment.arrivals.interval());
             simulation.runs = experiment.runs();

@@ -3,8 +3,6 @@
 use std::fs;
 use std::io::{self, Write};
 
-use quorate::internal::sim::experiment::Experiment;
-use quorate::internal::sim::placer::Placer;
 use serde_json::{Value, json};
 
 use super::{DATA, POOL, answer, check, column, experiment, input, run};
@@ -142,13 +140,6 @@ fn a_configuration_can_come_from_a_pipe() {
         drop(writer);
         Answer::of(program(&line, &[]).current_dir(DATA).stdin(reader));
     }
-}
-
-#[test]
-fn a_program_that_deserializes_an_experiment_gets_its_strategies() {
-    let document = json!({"apiVersion": "", "kind": "", "compare": ["parity", "random"]});
-    let experiment: Experiment = serde_json::from_value(document).unwrap();
-    assert_eq!(experiment.compare, [Placer::Parity, Placer::Random]);
 }
 
 #[test]
