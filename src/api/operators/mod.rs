@@ -192,18 +192,19 @@ impl<'a> Reading<'a> {
 }
 
 /// Whether the user has told the operator to run no pods, as for a Ceph outside the cluster.
-/// Released dumps store a hibernation only as a doubt.
 pub(crate) fn is_switched_off(spec: &Value) -> bool {
     let shards = list(&spec["shardings"]).map(|it| &it["template"]);
     let mut components = list(&spec["componentSpecs"]).chain(shards).chain([spec]);
     let is_suspended = |it: &Value| it["suspendAction"]["suspendStatefulSet"] == true;
     components.any(|it| it["stop"] == true || it["stopped"] == true)
         || [spec, &spec["pd"], &spec["tikv"]].into_iter().any(is_suspended)
-        // In released dumps, a standby has another doubt, also if it is shut down.
+        // In old dumps, a standby has another doubt, also if it is shut down.
         || spec["shutdown"] == true
         || spec["offline"] == true
         || spec["external"]["enable"] == true
-        || [rules::HIBERNATES, rules::SHUT_DOWN].contains(&text(&spec[FIELD]["doubt"]))
+        || spec[FIELD]["isOff"] == true
+        // Dumps and recordings up to 1fad79d4 have only these words.
+        || ["it hibernates", "it is shut down"].contains(&text(&spec[FIELD]["doubt"]))
 }
 
 /// Copies into the kept spec whether the status names a primary, as that of CloudNativePG does from
@@ -244,5 +245,8 @@ pub(super) fn read(
     }
     reading["preset"] = json!(operator.preset);
     reading["doubt"] = json!(doubt);
+    if matches!(doubt, Some(rules::HIBERNATES | rules::SHUT_DOWN)) {
+        reading["isOff"] = json!(true);
+    }
     Some((FIELD.to_owned(), reading))
 }

@@ -8,8 +8,7 @@ use crate::api::ObjectMeta;
 use crate::model::Str;
 
 const STANDBY: &str = "it follows another cluster, and takes no writes";
-/// This sentence and the next are stored values, which `is_switched_off` compares with those in
-/// released dumps. Never reword them, and test them first, because only one doubt is stored.
+/// These two switch a database off. Test them first, because only one doubt is stored.
 pub(super) const HIBERNATES: &str = "it hibernates";
 pub(super) const SHUT_DOWN: &str = "it is shut down";
 const GALERA_VOTES: &str = "its configuration changes the votes of Galera";
