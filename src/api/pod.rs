@@ -311,6 +311,9 @@ pub struct PodCondition {
     pub reason: Str,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "str_is_empty")]
     pub message: Str,
+    /// Kept only for the condition Ready, while it is false.
+    #[serde(deserialize_with = "super::conditions::time", skip_serializing_if = "Option::is_none")]
+    pub last_transition_time: Option<jiff::Timestamp>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -191,6 +191,7 @@ fn mark_victim(pod: &mut api::Pod, message: &Str) {
         status: "True".into(),
         reason: PREEMPTION_BY_SCHEDULER.into(),
         message: message.clone(),
+        last_transition_time: None,
     });
 }
 
@@ -202,5 +203,6 @@ fn set_condition(pod: &mut api::Pod, condition: &Condition) {
         status: "False".into(),
         reason: condition.reason.clone(),
         message: condition.message.clone(),
+        last_transition_time: None,
     });
 }

@@ -1,4 +1,6 @@
 //! The timestamps of a node: when it was created, became unready, and got its taints.
+//!
+//! They are not in `NodeInfo`, because each change of that wakes pending pods.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

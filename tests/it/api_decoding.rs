@@ -119,17 +119,16 @@ fn compare_any(objects: &Objects, value: &Value, report: &mut Report) -> bool {
     match (group, value["kind"].as_str().unwrap()) {
         ("", "Node") => compare::<_, core::Node>(&objects.nodes, value, report),
         ("", "Pod") => {
-            // Of the times of conditions, one is kept, as a condition of its own.
-            let mut ours = objects.pods.clone();
-            for pod in &mut ours {
-                pod.status.conditions.retain(|it| it.type_ != "quorate.dev/UnreadySince");
-            }
+            // Of the times of conditions, only that of a pod that is not ready is kept.
             let mut value = value.clone();
             let conditions = value.pointer_mut("/status/conditions").and_then(Value::as_array_mut);
             for condition in conditions.into_iter().flatten().filter_map(Value::as_object_mut) {
-                condition.remove("lastTransitionTime");
+                if condition.get("type") != Some(&"Ready".into()) || condition["status"] != "False"
+                {
+                    condition.remove("lastTransitionTime");
+                }
             }
-            compare::<_, core::Pod>(&ours, &value, report);
+            compare::<_, core::Pod>(&objects.pods, &value, report);
         }
         ("", "Namespace") => compare::<_, core::Namespace>(&objects.namespaces, value, report),
         ("", "Service") => compare::<_, core::Service>(&objects.services, value, report),

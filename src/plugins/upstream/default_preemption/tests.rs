@@ -120,6 +120,7 @@ fn a_pod_waits_until_its_victims_are_gone() {
             status: "True".into(),
             reason: PREEMPTION_BY_SCHEDULER.into(),
             message: "".into(),
+            last_transition_time: None,
         });
     });
     let check = |low: &PodBuilder, evicted: &[&str], expected: bool| {

@@ -90,6 +90,7 @@ fn our_own_condition_coming_back_wakes_nobody() {
         status: "False".into(),
         reason: "Unschedulable".into(),
         message: "0/2 nodes are available: 2 Insufficient cpu.".into(),
+        last_transition_time: None,
     });
     cluster.see(&told);
     cluster.wait(Duration::from_secs(5));
