@@ -131,8 +131,8 @@ pub mod report {
 
 pub mod scheduler {
     pub use crate::scheduler::{
-        ANNOTATION, Condition, Credit, Effect, Event, Op, Outcome, Reasons, RepairOp,
-        RepairSettings, Reply, Scheduler,
+        ANNOTATION, Condition, Credit, Effect, Event, Op, Outcome, Reasons, RepairSettings, Reply,
+        Scheduler,
     };
 
     pub mod recording {

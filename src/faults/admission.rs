@@ -8,7 +8,7 @@ use super::tenant::{self, Webhook};
 use super::world::World;
 use crate::api::hold::RENEWED;
 use crate::model::{Instant, PodKey};
-use crate::scheduler::{Op, Outcome, RepairOp};
+use crate::scheduler::{Op, Outcome};
 use crate::sim::rules::{Ruling, rule};
 
 /// The HTTP status if a webhook rejects a call, or if the webhook has no server.
@@ -68,7 +68,7 @@ impl World<'_> {
             _ if self.binds_in_deleted_namespace(op) => Ruling::Refused(404),
             // A real renewal changes a hold, because it writes the current time to an annotation.
             // The function `rule` does not model that annotation, so set it here.
-            Ruling::Unchanged if matches!(op, Op::Repair(RepairOp::RenewHold { .. })) => {
+            Ruling::Unchanged if matches!(op, Op::RenewHold { .. }) => {
                 let mut hold = pod.cloned().unwrap_or_default();
                 hold.metadata.annotations.insert(RENEWED.into(), self.now.0.to_string().into());
                 Ruling::Changed(Box::new(hold))

@@ -80,7 +80,7 @@ use super::scene::{PodOnNode, ResourceSum, Scene, holds};
 use crate::api;
 use crate::lease;
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::{AuditResults, Effect, EffectId, Op, Outcome, RepairOp, Reply};
+use crate::scheduler::{AuditResults, Effect, EffectId, Op, Outcome, Reply};
 use rustc_hash::FxHashMap;
 
 /// A process must not decide on a view of the cluster that is older than this.
@@ -236,13 +236,13 @@ impl Checker {
                 }
                 return self.check_eviction(sent.process, pod, uid, history);
             }
-            Op::Repair(op) => {
-                if let RepairOp::Evict { pod, .. } = op {
+            Op::GetPod { .. } | Op::Record { .. } => return,
+            op => {
+                if let Op::Evict { pod, .. } = op {
                     self.check_age(sent, pod, "evicted");
                 }
-                return self.check_repair(sent.process, op, sent.now);
+                return self.check_moves_and_holds(sent.process, op, sent.now);
             }
-            Op::GetPod { .. } | Op::Record { .. } => return,
         };
         let uid = if uid.is_empty() { self.uid_of(sent.process, key) } else { uid };
         self.check_succession(sent.process, key, history);

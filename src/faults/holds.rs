@@ -10,7 +10,7 @@ use super::world::{ProcessEnd, World};
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::framework::ProfileError;
 use crate::model::{PodKey, Str};
-use crate::scheduler::{Op, RepairOp};
+use crate::scheduler::Op;
 use crate::sim::rules::new_pod;
 
 /// Of a thousand clusters, how many refuse all holds until the faults end.
@@ -37,7 +37,7 @@ impl World<'_> {
 
     /// Records the member whose hold the API server refuses, and returns the HTTP status
     /// of the refusal.
-    pub(super) fn refuse_hold(&mut self, op: &RepairOp) -> u16 {
+    pub(super) fn refuse_hold(&mut self, op: &Op) -> u16 {
         if let Some(Ok(hold)) = new_pod(op) {
             self.checker.note_denied_hold(&hold);
         }

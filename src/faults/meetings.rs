@@ -18,7 +18,7 @@ use crate::api::phase::{PhaseName, Table};
 use crate::cache::Cache;
 use crate::framework::Write;
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::{Effect, EffectId, Op, Outcome, RepairOp, Reply, Scheduler};
+use crate::scheduler::{Effect, EffectId, Op, Outcome, Reply, Scheduler};
 use crate::sim::rules::key_of;
 use crate::snapshot::PodInfo;
 
@@ -134,7 +134,7 @@ impl Observer {
                 let user = pods.find(|(_, it)| it.pod.named_claims().any(|own| *own == claim.name));
                 user.map(|(key, _)| key.clone())
             }
-            Op::Repair(RepairOp::Consult { pod, .. }) => Some(pod.clone()),
+            Op::Consult { pod, .. } => Some(pod.clone()),
             op => key_of(op).map(|key| {
                 let room = history.pods.get(key).and_then(|pod| HeldRoom::of(pod));
                 room.map_or_else(|| key.clone(), |room| room.member)

@@ -14,7 +14,7 @@ use super::quiet::EVICTED_AGAIN_WITHIN;
 use super::world::{ProcessEnd, World};
 use crate::model::PodKey;
 use crate::process::{failure_of, may_leave};
-use crate::scheduler::{CALL_DEADLINE, Effect, Op, Outcome, RepairOp, Reply};
+use crate::scheduler::{CALL_DEADLINE, Effect, Op, Outcome, Reply};
 use crate::sim::rules::{Ruling, key_of};
 
 /// A call can still be carried out for this long after the process that sent it has ended. The
@@ -53,7 +53,7 @@ impl World<'_> {
         self.push(give_up, WorldEvent::GiveUp(who, effect.id));
         self.tell(|| format!("process {} sends {:?}", who.seat, effect.op));
         let Effect { id, op, .. } = effect;
-        if let Op::Repair(RepairOp::Consult { uid, nodes, .. }) = &op {
+        if let Op::Consult { uid, nodes, .. } = &op {
             return self.consult(who, id, uid, nodes);
         }
         if let Op::PatchCondition { condition, .. } = &op
@@ -173,9 +173,9 @@ impl World<'_> {
         if let Op::Write { write } = &call.op {
             return self.arrive_at_storage(&call, write);
         }
-        match (&call.op, key_of(&call.op)) {
-            (Op::Repair(op), None) => self.arrive_at_repair(&call, op),
-            (_, key) => self.arrive_at_pod(&call, key.cloned().unwrap_or_default()),
+        match key_of(&call.op).cloned() {
+            Some(key) => self.arrive_at_pod(&call, key),
+            None => self.arrive_without_pod(&call),
         }
     }
 
@@ -347,7 +347,7 @@ impl World<'_> {
 }
 
 fn is_eviction(op: &Op) -> bool {
-    matches!(op, Op::Repair(RepairOp::Evict { .. }))
+    matches!(op, Op::Evict { .. })
 }
 
 #[cfg(test)]

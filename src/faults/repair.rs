@@ -17,7 +17,7 @@ use super::world::{ProcessEnd, World};
 use crate::api::{self, Change, Kind, MovePhase, Object as _};
 use crate::framework::ProfileError;
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings};
+use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairSettings};
 use crate::sim::moves::rule_on_move;
 use crate::sim::rules::new_pod;
 
@@ -56,15 +56,16 @@ impl Workloads {
 impl World<'_> {
     /// Carries out and answers a call that writes a Move, reads a node's Lease, looks for a
     /// scale-up of the autoscaler, or creates a placeholder or a hold.
-    pub(super) fn arrive_at_repair(&mut self, call: &CallInFlight, op: &RepairOp) {
-        let outcome = match self.apply_repair(Writer::Quorate(call.who.seat), op) {
+    pub(super) fn arrive_without_pod(&mut self, call: &CallInFlight) {
+        let op = &call.op;
+        let outcome = match self.apply_without_pod(Writer::Quorate(call.who.seat), op) {
             Ok(version) => Outcome::Applied(Some(version).filter(|version| !version.is_empty())),
             Err(code) => Outcome::Refused { code, retry_after: None },
         };
         // The API server answers a creation with the pod.
         let created = match (op, &outcome) {
             (
-                RepairOp::CreatePlaceholder { pod, .. } | RepairOp::CreateHold { pod, .. },
+                Op::CreatePlaceholder { pod, .. } | Op::CreateHold { pod, .. },
                 Outcome::Applied(_),
             ) => self.pod(pod).cloned().map(Box::new),
             _ => None,
@@ -81,21 +82,23 @@ impl World<'_> {
     /// than other calls.
     pub(super) fn strikes_call(&mut self, fault: Fault, op: &Op) -> bool {
         match op {
-            Op::Repair(RepairOp::Evict { .. }) => self.strikes_at(fault, EVICTION_FAULT_PERMILLE),
+            Op::Evict { .. } => self.strikes_at(fault, EVICTION_FAULT_PERMILLE),
             _ => self.strikes(fault),
         }
     }
 
-    /// Sometimes decides to end the process after this call of repair, and returns how it ends.
+    /// Sometimes decides to end the process after this call, and returns how it ends.
     pub(super) fn end_during_move(&mut self, op: &Op) -> Option<ProcessEnd> {
         let permille = match op {
-            Op::Repair(RepairOp::Evict { .. }) => EVICTION_FAULT_PERMILLE,
-            Op::Repair(
-                RepairOp::ReadLease { .. }
-                | RepairOp::FindScaleUp { .. }
-                | RepairOp::RenewHold { .. },
-            ) => return None,
-            Op::Repair(_) => LAST_CALL_PERMILLE,
+            Op::Evict { .. } => EVICTION_FAULT_PERMILLE,
+            Op::FenceEviction { .. }
+            | Op::CreateMove { .. }
+            | Op::UpdateMove { .. }
+            | Op::DeleteMove { .. }
+            | Op::CreatePlaceholder { .. }
+            | Op::CreateHold { .. }
+            | Op::PassHold { .. }
+            | Op::Consult { .. } => LAST_CALL_PERMILLE,
             _ => return None,
         };
         self.maybe_end(permille)
@@ -167,19 +170,19 @@ impl World<'_> {
         Some(urgent_pod(&name, u64::try_from(cpu).ok()?, Some(&node.metadata.name)))
     }
 
-    fn apply_repair(&mut self, by: Writer, op: &RepairOp) -> Result<Str, u16> {
+    fn apply_without_pod(&mut self, by: Writer, op: &Op) -> Result<Str, u16> {
         self.uids += 1;
         let object = match op {
-            RepairOp::ReadLease { node } => {
+            Op::ReadLease { node } => {
                 self.checker.checks.count_if("S16 dead node", self.dead_since(node).is_some());
                 return self.read_lease(node);
             }
-            RepairOp::FindScaleUp { .. } => {
+            Op::FindScaleUp { .. } => {
                 let scales = self.plan.workloads.as_ref().is_some_and(|all| all.has_autoscaler);
                 return Ok(if scales { "TriggeredScaleUp" } else { "" }.into());
             }
-            RepairOp::CreateHold { .. } if self.refuses_holds() => return Err(self.refuse_hold(op)),
-            RepairOp::CreatePlaceholder { pod, .. } | RepairOp::CreateHold { pod, .. } => {
+            Op::CreateHold { .. } if self.refuses_holds() => return Err(self.refuse_hold(op)),
+            Op::CreatePlaceholder { pod, .. } | Op::CreateHold { pod, .. } => {
                 let mut pod = self.pod(pod).map_or(new_pod(op).ok_or(404_u16)?, |_| Err(409))?;
                 pod.metadata.uid = format!("{}.{}", pod.metadata.name, self.uids).into();
                 pod.status.phase = "Pending".into();

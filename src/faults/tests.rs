@@ -24,7 +24,7 @@ use crate::config::resolve;
 use crate::model::{Instant, PodKey, Str};
 use crate::planted::{Bug, check_found, plant};
 use crate::plugins::registry;
-use crate::scheduler::{Effect, EffectId, Op, RepairOp};
+use crate::scheduler::{Effect, EffectId, Op};
 use crate::testing::pod;
 use crate::testing::storage::claim;
 
@@ -237,11 +237,7 @@ fn a_hold_without_a_member_may_outlast_min_ready_seconds_by_half_a_minute() {
             world.run_until(at(88)).unwrap();
             assert_eq!(world.checker.broken, None);
             let pod = world.history.pods.keys().find(|key| is_hold(key)).unwrap().clone();
-            pretend(
-                world,
-                Op::Repair(RepairOp::RenewHold { pod, uid: Str::default() }),
-                at(seconds),
-            );
+            pretend(world, Op::RenewHold { pod, uid: Str::default() }, at(seconds));
             assert_eq!(broken(world), expected);
         });
     };
@@ -335,7 +331,7 @@ fn a_flaw_that_has_ended_between_two_renewals_counts_anew() {
             world.mark_deleted(&key("db-2"));
             world.run_until(at(3)).unwrap();
             let hold = world.history.pods.keys().find(|key| is_hold(key)).unwrap().clone();
-            let renewal = Op::Repair(RepairOp::RenewHold { pod: hold, uid: Str::default() });
+            let renewal = Op::RenewHold { pod: hold, uid: Str::default() };
             pretend(world, renewal.clone(), at(3));
             if has_ended {
                 world.create(pod("rival").uid("rival").scheduler_name(FOREIGN).build());

@@ -1,6 +1,6 @@
 //! Encodes all writes as HTTP requests.
 
-mod repair;
+mod calls;
 
 use http::{Method, Request, header};
 use jiff::Timestamp;
@@ -10,7 +10,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, ObjectMeta, Time
 use serde::Serialize;
 use serde_json::json;
 
-pub(super) use self::repair::{node_lease, repair};
+pub(super) use self::calls::{call, node_lease};
 use crate::api::pod::NEEDS_EXTENDER;
 use crate::api::policy::PolicyCondition;
 use crate::api::wait::WAIT;
@@ -41,6 +41,8 @@ pub(super) enum RequestError {
     Body(#[from] serde_json::Error),
     #[error("failed to encode the request")]
     Http(#[from] http::Error),
+    #[error("conditions and events have a queue of their own")]
+    Report,
 }
 
 pub(super) type Written = Result<Request<Vec<u8>>, RequestError>;

@@ -10,7 +10,7 @@ use crate::api::Kind;
 use crate::lease::{self, Term};
 use crate::model::Instant;
 use crate::planted::{Bug, planted};
-use crate::scheduler::{Credit, Effect, Event, Op, Outcome, RepairOp, Reply, Scheduler};
+use crate::scheduler::{Credit, Effect, Event, Op, Outcome, Reply, Scheduler};
 use crate::watch::SILENCE_MAX;
 
 /// The process turns at least this often while it is well.
@@ -252,7 +252,7 @@ impl Process {
         let (effects, wake) = self.decide(now, credit);
         for effect in effects {
             // Extenders have their own limits. A slow one takes no slot, and delays no shutdown.
-            match is_report(&effect) || matches!(effect.op, Op::Repair(RepairOp::Consult { .. })) {
+            match is_report(&effect) || matches!(effect.op, Op::Consult { .. }) {
                 true => out.push(effect),
                 false => self.calls.add(effect),
             }

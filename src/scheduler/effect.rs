@@ -19,20 +19,19 @@ pub(crate) const CALL_DEADLINE: Duration = Duration::from_secs(4);
 pub struct EffectId(pub u64);
 
 /// One API call for the I/O layer to make.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Effect {
     pub id: EffectId,
     pub epoch: LeaseEpoch,
     /// The deadline for sending. After it, drop the call and answer [`Outcome::NotSent`].
     pub not_after: Instant,
     /// How long to wait for the response before answering [`Outcome::Unknown`].
-    #[serde(default)]
     pub answer_within: Duration,
     pub op: Op,
 }
 
-/// The operations on the API server.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The operations on the API server. Recordings hash their JSON, so keep their names and fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Op {
     /// POST pods/NAME/binding with uid and resourceVersion as preconditions.
     Bind {
@@ -41,35 +40,54 @@ pub enum Op {
         resource_version: Str,
         node: Str,
         /// Why this node was chosen, for an annotation.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[serde(skip_serializing_if = "Option::is_none")]
         reasons: Option<Box<Reasons>>,
     },
     /// PATCH pods/NAME/status: set `nominatedNodeName` to `value` at exactly `resource_version`.
     /// Success proves that the pod is unbound, and makes any binding sent for that version fail.
-    Fence { pod: PodKey, uid: Str, resource_version: Str, value: Str },
+    Fence {
+        pod: PodKey,
+        uid: Str,
+        resource_version: Str,
+        value: Str,
+    },
     /// PATCH pods/NAME/status: set `nominatedNodeName`, at whatever version. Best effort.
-    Nominate { pod: PodKey, uid: Str, node: Str },
+    Nominate {
+        pod: PodKey,
+        uid: Str,
+        node: Str,
+    },
     /// PATCH pods/NAME/status: write the condition DisruptionTarget, because the pod is about to be
     /// deleted for one of a higher priority.
-    MarkVictim { pod: PodKey, uid: Str, message: Str, observed_generation: i64 },
+    MarkVictim {
+        pod: PodKey,
+        uid: Str,
+        message: Str,
+        observed_generation: i64,
+    },
     /// DELETE pods/NAME with the uid as precondition.
-    DeletePod { pod: PodKey, uid: Str },
+    DeletePod {
+        pod: PodKey,
+        uid: Str,
+    },
     /// PATCH a claim or a volume, with its resourceVersion as precondition.
-    Write { write: Write },
+    Write {
+        write: Write,
+    },
     /// GET the pod, consistently.
-    GetPod { pod: PodKey },
+    GetPod {
+        pod: PodKey,
+    },
     /// PATCH pods/NAME/status: write the condition PodScheduled. Best effort.
-    PatchCondition { pod: PodKey, uid: Str, condition: Condition },
+    PatchCondition {
+        pod: PodKey,
+        uid: Str,
+        condition: Condition,
+    },
     /// POST an event. Best effort, no reply.
-    Record { note: Note },
-    /// A request to extenders, or a call for repair or holds (these two need a separate RBAC role).
-    Repair(RepairOp),
-}
-
-/// The calls for repair, holds and extenders. Unlike [`Op`], this enum is non-exhaustive.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum RepairOp {
+    Record {
+        note: Note,
+    },
     /// POST pods/NAME/eviction with `uid` and, if not empty, `resource_version` as preconditions.
     /// The answer is 429 if a PodDisruptionBudget forbids the eviction.
     Evict {
@@ -144,9 +162,9 @@ pub enum RepairOp {
     },
 }
 
-impl RepairOp {
+impl Op {
     /// Converts a call that the Move `object` needs into an API operation.
-    pub(crate) fn of(call: &Call, object: &Move, now: Instant) -> Self {
+    pub(crate) fn of_move(call: &Call, object: &Move, now: Instant) -> Self {
         match call {
             Call::Displace(clearance) | Call::Evict(clearance) => {
                 let (pod, uid, resource_version) = clearance.clone().into_parts();
@@ -162,11 +180,11 @@ impl RepairOp {
     }
 }
 
-/// The type of the pod condition that [`RepairOp::FenceEviction`] writes.
+/// The type of the pod condition that [`Op::FenceEviction`] writes.
 pub(crate) const EVICTION_FENCE: &str = "quorate.dev/EvictionWithdrawn";
 
 /// The condition PodScheduled=False.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Condition {
     pub reason: Str,
     pub message: Str,
@@ -174,15 +192,15 @@ pub struct Condition {
     /// Whether to set `lastTransitionTime`, because the pod has no such condition yet.
     pub transition: bool,
     /// The value of the annotation `quorate.dev/wait`, which is written with the condition.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub wait: Option<Str>,
     /// Whether the call also writes the annotation `quorate.dev/extenders`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub needs_extender: bool,
 }
 
 /// An event about a pod, with the fields of events.k8s.io/v1.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Note {
     pub pod: PodKey,
     pub uid: Str,

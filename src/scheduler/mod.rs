@@ -57,7 +57,7 @@ use self::auditing::Audits;
 use self::binder::{Binder, Load, OpenBinding};
 use self::cycle::{Decision, Verdict};
 pub(crate) use self::effect::{CALL_DEADLINE, EVICTION_FENCE, EffectId, Note};
-pub use self::effect::{Condition, Credit, Effect, Op, Outcome, RepairOp};
+pub use self::effect::{Condition, Credit, Effect, Op, Outcome};
 pub use self::event::{Event, Reply};
 
 use self::evictions::Evictions;

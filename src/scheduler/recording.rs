@@ -8,6 +8,7 @@ mod annotations;
 mod v1;
 
 use std::io::{self, BufRead};
+use std::time::Duration;
 
 use serde::de::Error;
 use serde::{Deserialize, Serialize};
@@ -17,13 +18,15 @@ use xxhash_rust::xxh3::Xxh3;
 pub(crate) use self::annotations::redacted;
 pub(crate) use self::annotations::remove_unread;
 use super::{
-    Credit, Effect, Event, HoldSettings, Op, OwnPodTemplate, RepairSettings, Scheduler, topology,
+    Credit, Effect, EffectId, Event, HoldSettings, Op, OwnPodTemplate, RepairSettings, Scheduler,
+    topology,
 };
 use crate::api::decode::from_json;
 use crate::api::phase::DELAYED;
 use crate::config::{self, ConfigError, EffectiveConfiguration, SchedulerConfiguration};
 use crate::framework::{ProfileError, Registry};
 use crate::groups::{Preset, PresetError, Presets};
+use crate::lease::LeaseEpoch;
 use crate::model::Instant;
 
 /// The name and version of the format.
@@ -251,7 +254,51 @@ pub fn replay<R: BufRead>(
 
 /// A hash of effects in their order, with ids and deadlines. Skips events about delayed pods.
 pub(crate) fn effects_hash(effects: &[Effect]) -> Result<String, serde_json::Error> {
-    hash_lines(effects.iter().filter(is_hashed))
+    hash_lines(effects.iter().filter(is_hashed).map(|effect| HashedEffect {
+        id: effect.id,
+        epoch: effect.epoch,
+        not_after: effect.not_after,
+        answer_within: effect.answer_within,
+        op: HashedOp::of(&effect.op),
+    }))
+}
+
+/// The fields of an effect that a recording hashes, in their order.
+#[derive(Serialize)]
+struct HashedEffect<'a> {
+    id: EffectId,
+    epoch: LeaseEpoch,
+    not_after: Instant,
+    answer_within: Duration,
+    op: HashedOp<'a>,
+}
+
+/// The format of recordings has the calls for moves, holds and extenders under the key `Repair`.
+#[derive(Serialize)]
+enum HashedOp<'a> {
+    Repair(&'a Op),
+    #[serde(untagged)]
+    Plain(&'a Op),
+}
+
+impl<'a> HashedOp<'a> {
+    fn of(op: &'a Op) -> Self {
+        match op {
+            Op::Evict { .. }
+            | Op::FenceEviction { .. }
+            | Op::CreateMove { .. }
+            | Op::UpdateMove { .. }
+            | Op::DeleteMove { .. }
+            | Op::CreatePlaceholder { .. }
+            | Op::CreateHold { .. }
+            | Op::ReadLease { .. }
+            | Op::FindScaleUp { .. }
+            | Op::RenewHold { .. }
+            | Op::PassHold { .. }
+            | Op::Consult { .. } => Self::Repair(op),
+            _ => Self::Plain(op),
+        }
+    }
 }
 
 /// Leaves events about delays out of the hash, so that recordings without them also match.

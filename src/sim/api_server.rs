@@ -9,7 +9,7 @@ use super::volumes::Storage;
 use crate::api;
 use crate::api::{Change, ObjectChange};
 use crate::model::PodKey;
-use crate::scheduler::{Event, Op, Outcome, RepairOp};
+use crate::scheduler::{Event, Op, Outcome};
 
 /// All pods with the version of the last write. Storage has its own versions.
 #[derive(Debug, Default)]
@@ -67,7 +67,7 @@ impl ApiServer {
     /// Returns this pod too. The caller removes it when its kubelet has stopped it.
     pub(crate) fn call_gracefully(&mut self, op: &Op) -> (CallResult, Option<api::Pod>) {
         let pod = key_of(op).and_then(|key| self.pods.get(key));
-        let is_deletion = matches!(op, Op::DeletePod { .. } | Op::Repair(RepairOp::Evict { .. }));
+        let is_deletion = matches!(op, Op::DeletePod { .. } | Op::Evict { .. });
         let running = pod.filter(|pod| is_deletion && !pod.spec.node_name.is_empty());
         let Some(pod) = running.filter(|_| rule(op, pod) == Ruling::Deleted) else {
             return (self.call(op), None);
@@ -103,7 +103,7 @@ impl ApiServer {
             };
         }
         let key = key_of(op);
-        if let (Op::Repair(op), None) = (op, key) {
+        if key.is_none() {
             return match self.create_or_change(op) {
                 Ok(event) => {
                     CallResult { outcome: Outcome::Applied(None), pod: None, event: Some(event) }
@@ -119,16 +119,15 @@ impl ApiServer {
             Ruling::Deleted => event = key.and_then(|key| self.delete(key)),
         }
         // The API server answers a binding with a Status, not with the pod.
-        let told =
-            !matches!(op, Op::Bind { .. } | Op::Record { .. } | Op::Repair(RepairOp::Evict { .. }));
+        let told = !matches!(op, Op::Bind { .. } | Op::Record { .. } | Op::Evict { .. });
         let pod = key.filter(|_| told).and_then(|key| self.pods.get(key)).cloned().map(Box::new);
         self.bound += usize::from(matches!(op, Op::Bind { .. }));
         let version = pod.as_ref().map(|pod| pod.metadata.resource_version.clone());
         CallResult { outcome: Outcome::Applied(version), pod, event }
     }
 
-    /// A call of repair that is not about an existing pod.
-    fn create_or_change(&mut self, op: &RepairOp) -> Result<Event, u16> {
+    /// A call that is not about an existing pod.
+    fn create_or_change(&mut self, op: &Op) -> Result<Event, u16> {
         match new_pod(op) {
             Some(pod) => self.create(pod?).ok_or(409),
             None => self.moves.apply(op).map(Event::from),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::api::{Change, Move, Object};
 use crate::model::PodKey;
-use crate::scheduler::RepairOp;
+use crate::scheduler::Op;
 
 /// All Moves, with versions of their own.
 #[derive(Clone, Debug, Default)]
@@ -15,7 +15,7 @@ pub(crate) struct MoveStore {
 
 impl MoveStore {
     /// Carries out a write. Returns the change that watchers see, or the code of the refusal.
-    pub(crate) fn apply(&mut self, op: &RepairOp) -> Result<Change<Move>, u16> {
+    pub(crate) fn apply(&mut self, op: &Op) -> Result<Change<Move>, u16> {
         self.revision += 1;
 
         let mut change = rule_on_move(op, |key| self.moves.get(key), self.revision)?;
@@ -32,25 +32,25 @@ impl MoveStore {
 
 /// The change that a write makes, or the code of the refusal. A new Move has `serial` in its uid.
 pub(crate) fn rule_on_move<'a>(
-    op: &RepairOp,
+    op: &Op,
     stored: impl Fn(&PodKey) -> Option<&'a Move>,
     serial: u64,
 ) -> Result<Change<Move>, u16> {
     match op {
-        RepairOp::CreateMove { object } if stored(&object.key()).is_some() => Err(409),
-        RepairOp::CreateMove { object } => {
+        Op::CreateMove { object } if stored(&object.key()).is_some() => Err(409),
+        Op::CreateMove { object } => {
             let mut object = Move::clone(object);
             object.metadata.uid = format!("move-{serial}").into();
             Ok(Change::upsert(object))
         }
-        RepairOp::UpdateMove { key, resource_version, status } => {
+        Op::UpdateMove { key, resource_version, status } => {
             let old = stored(key).ok_or(404_u16)?;
             if old.metadata.resource_version != *resource_version {
                 return Err(409);
             }
             Ok(Change::upsert(Move { status: status.clone(), ..old.clone() }))
         }
-        RepairOp::DeleteMove { key } => {
+        Op::DeleteMove { key } => {
             let uid = stored(key).ok_or(404_u16)?.metadata.uid.clone();
             Ok(Change::Delete { key: key.clone(), uid })
         }

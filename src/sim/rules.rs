@@ -7,7 +7,7 @@ use crate::api;
 use crate::api::hold::{HELD_FOR, HELD_NODE};
 use crate::api::wait::WAIT;
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::{ANNOTATION, Condition, EVICTION_FENCE, Op, Reasons, RepairOp};
+use crate::scheduler::{ANNOTATION, Condition, EVICTION_FENCE, Op, Reasons};
 use crate::snapshot::{DISRUPTION_TARGET, PREEMPTION_BY_SCHEDULER};
 
 /// What happens to the pod.
@@ -32,15 +32,21 @@ pub(crate) fn key_of(op: &Op) -> Option<&PodKey> {
         | Op::GetPod { pod }
         | Op::MarkVictim { pod, .. }
         | Op::DeletePod { pod, .. }
-        | Op::PatchCondition { pod, .. } => Some(pod),
+        | Op::PatchCondition { pod, .. }
+        | Op::Evict { pod, .. }
+        | Op::FenceEviction { pod, .. }
+        | Op::RenewHold { pod, .. }
+        | Op::PassHold { pod, .. } => Some(pod),
         Op::Record { note } => Some(&note.pod),
-        Op::Repair(
-            RepairOp::Evict { pod, .. }
-            | RepairOp::FenceEviction { pod, .. }
-            | RepairOp::RenewHold { pod, .. }
-            | RepairOp::PassHold { pod, .. },
-        ) => Some(pod),
-        Op::Write { .. } | Op::Repair(_) => None,
+        Op::Write { .. }
+        | Op::CreateMove { .. }
+        | Op::UpdateMove { .. }
+        | Op::DeleteMove { .. }
+        | Op::CreatePlaceholder { .. }
+        | Op::CreateHold { .. }
+        | Op::ReadLease { .. }
+        | Op::FindScaleUp { .. }
+        | Op::Consult { .. } => None,
     }
 }
 
@@ -51,10 +57,10 @@ pub(crate) fn lease_version(now: Instant) -> Str {
 
 /// The pod that a call creates, with the defaults of admission, or the code of the refusal. None
 /// if the call creates no pod.
-pub(crate) fn new_pod(op: &RepairOp) -> Option<Result<api::Pod, u16>> {
+pub(crate) fn new_pod(op: &Op) -> Option<Result<api::Pod, u16>> {
     let (manifest, priority) = match op {
-        RepairOp::CreatePlaceholder { manifest, .. } => (manifest, None),
-        RepairOp::CreateHold { manifest, priority, .. } => (manifest, Some(*priority)),
+        Op::CreatePlaceholder { manifest, .. } => (manifest, None),
+        Op::CreateHold { manifest, priority, .. } => (manifest, Some(*priority)),
         _ => return None,
     };
     let Ok(mut pod) = api::from_value::<api::Pod>(manifest) else { return Some(Err(422)) };
@@ -78,6 +84,7 @@ pub(crate) fn rule(op: &Op, pod: Option<&api::Pod>) -> Ruling {
     let Some(pod) = pod.filter(|_| !matches!(op, Op::Write { .. })) else {
         return Ruling::Refused(404);
     };
+    let meta = &pod.metadata;
     match op {
         Op::Bind { uid, resource_version, node, reasons, .. } => {
             bind(pod, uid, resource_version, node, reasons.as_deref())
@@ -92,19 +99,12 @@ pub(crate) fn rule(op: &Op, pod: Option<&api::Pod>) -> Ruling {
         Op::MarkVictim { uid, message, .. } => {
             update(pod, uid, &"".into(), |pod| mark_victim(pod, message))
         }
-        Op::DeletePod { uid, .. } if differs(uid, &pod.metadata.uid) => Ruling::Refused(409),
-        Op::DeletePod { .. } if pod.metadata.deletion_timestamp.is_some() => Ruling::Unchanged,
+        Op::DeletePod { uid, .. } if differs(uid, &meta.uid) => Ruling::Refused(409),
+        Op::DeletePod { .. } if meta.deletion_timestamp.is_some() => Ruling::Unchanged,
         Op::DeletePod { .. } => Ruling::Deleted,
-        Op::Repair(op) => repair(pod, op),
         Op::GetPod { .. } | Op::Record { .. } | Op::Write { .. } => Ruling::Unchanged,
-    }
-}
-
-/// The caller checks the budgets before an eviction.
-fn repair(pod: &api::Pod, op: &RepairOp) -> Ruling {
-    let meta = &pod.metadata;
-    match op {
-        RepairOp::Evict { uid, resource_version, .. } => {
+        // The caller checks the budgets before an eviction.
+        Op::Evict { uid, resource_version, .. } => {
             if differs(uid, &meta.uid) || differs(resource_version, &meta.resource_version) {
                 Ruling::Refused(409)
             } else if meta.deletion_timestamp.is_some() {
@@ -113,7 +113,7 @@ fn repair(pod: &api::Pod, op: &RepairOp) -> Ruling {
                 Ruling::Deleted
             }
         }
-        RepairOp::FenceEviction { uid, token, .. } => update(pod, uid, &"".into(), |pod| {
+        Op::FenceEviction { uid, token, .. } => update(pod, uid, &"".into(), |pod| {
             pod.status.conditions.retain(|other| &*other.type_ != EVICTION_FENCE);
             pod.status.conditions.push(api::PodCondition {
                 type_: EVICTION_FENCE.into(),
@@ -123,8 +123,8 @@ fn repair(pod: &api::Pod, op: &RepairOp) -> Ruling {
             });
         }),
         // Nothing in a simulation reads the annotation.
-        RepairOp::RenewHold { uid, .. } => update(pod, uid, &"".into(), |_| {}),
-        RepairOp::PassHold { uid, member, node, .. } => update(pod, uid, &"".into(), |pod| {
+        Op::RenewHold { uid, .. } => update(pod, uid, &"".into(), |_| {}),
+        Op::PassHold { uid, member, node, .. } => update(pod, uid, &"".into(), |pod| {
             pod.metadata.annotations.insert(HELD_FOR.into(), member.to_string().into());
             pod.metadata.annotations.insert(HELD_NODE.into(), node.clone());
             pod.status.nominated_node_name = node.clone();

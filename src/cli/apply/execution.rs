@@ -17,7 +17,7 @@ use crate::model::Str;
 use crate::moves::{Call, CallResult, Caller, Executor, Next, Observed, Output, is_back};
 use crate::placement::FailureDomains;
 use crate::safety::admission::are_rules_unread;
-use crate::scheduler::RepairOp;
+use crate::scheduler::Op;
 use crate::steps::{Action, Command, Step};
 
 /// How long the members may take to be ready for long enough.
@@ -272,7 +272,7 @@ impl<'a> Execution<'a> {
 
     fn send(&mut self, call: &Call) -> anyhow::Result<CallResult> {
         self.has_departed |= matches!(call, Call::Evict(_));
-        let op = RepairOp::of(call, &self.running.object, self.live.now());
+        let op = Op::of_move(call, &self.running.object, self.live.now());
         Ok(match (self.live.session.call(&op), call) {
             (Ok(object), _) => {
                 let metadata = &object["metadata"];

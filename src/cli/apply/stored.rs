@@ -8,7 +8,7 @@ use crate::api::{Move, MoveStatus, Object};
 use crate::cli::cluster::warn;
 use crate::kubernetes::WriteError;
 use crate::model::{PodKey, Str};
-use crate::scheduler::RepairOp;
+use crate::scheduler::Op;
 
 pub(super) struct StoredMove<'a> {
     live: &'a Live<'a>,
@@ -29,10 +29,10 @@ impl<'a> StoredMove<'a> {
         })?;
         // Without repair, nobody else deletes them.
         for key in ended {
-            _ = live.session.call(&RepairOp::DeleteMove { key });
+            _ = live.session.call(&Op::DeleteMove { key });
         }
 
-        match live.session.call(&RepairOp::CreateMove { object: object.clone().into() }) {
+        match live.session.call(&Op::CreateMove { object: object.clone().into() }) {
             Ok(_) => Ok(Some(Self { live, key: object.key() })),
             Err(WriteError::Refused { code: 404, .. }) => Ok(None),
             Err(WriteError::Refused { code: 403, .. }) if !is_repairable => Ok(None),
@@ -43,8 +43,7 @@ impl<'a> StoredMove<'a> {
     /// A move goes on if this fails, because others keep away from it in any active phase.
     pub(super) fn update(&self, status: &MoveStatus) {
         let key = self.key.clone();
-        let op =
-            RepairOp::UpdateMove { key, resource_version: Str::default(), status: status.clone() };
+        let op = Op::UpdateMove { key, resource_version: Str::default(), status: status.clone() };
         match self.live.session.call(&op) {
             Ok(_) | Err(WriteError::Refused { code: 404, .. }) => {}
             Err(error) => warn(format_args!("failed to update the Move {}: {error}", self.key)),

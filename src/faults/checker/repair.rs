@@ -16,7 +16,7 @@ use crate::faults::pods::{ZONE, is_hold};
 use crate::faults::scene::{Scene, is_node_ready, is_ready, is_up};
 use crate::faults::workloads::{DO_NOT_EVICT, TestedDatabase, Workloads};
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::{Op, RepairOp};
+use crate::scheduler::Op;
 use crate::sim::rules::new_pod;
 
 /// How many moves may start for one member after the faults have ended.
@@ -60,24 +60,24 @@ enum Removal {
 type Verdict = Result<(), (&'static str, String)>;
 
 impl Checker {
-    /// Checks a call of repair at the moment when a process decides on it.
-    pub(super) fn check_repair(&mut self, process: usize, op: &RepairOp, now: Instant) {
+    /// Checks a call for a move or a hold at the moment when a process decides on it.
+    pub(super) fn check_moves_and_holds(&mut self, process: usize, op: &Op, now: Instant) {
         let Some(mirror) = self.mirrors.get(&process) else { return };
         let (key, verdict) = match op {
-            RepairOp::Evict { pod, uid, .. } => {
+            Op::Evict { pod, uid, .. } => {
                 self.checks.count("S17");
                 (pod.clone(), self.repair.evicts(mirror, pod, uid))
             }
-            RepairOp::CreateMove { object } if object.status.phase.is_active() => {
+            Op::CreateMove { object } if object.status.phase.is_active() => {
                 self.checks.count("S18");
                 self.repair.targets.insert(object.key(), object.spec.to.clone());
                 (object.pod(), self.repair.starts(mirror, object))
             }
-            RepairOp::RenewHold { pod, .. } => return self.check_renewal(process, pod, now),
-            RepairOp::CreateHold { .. } => {
+            Op::RenewHold { pod, .. } => return self.check_renewal(process, pod, now),
+            Op::CreateHold { .. } => {
                 return new_pod(op).into_iter().flatten().for_each(|hold| self.note_hold(hold));
             }
-            RepairOp::FenceEviction { .. } => return self.repair.counts.fences += 1,
+            Op::FenceEviction { .. } => return self.repair.counts.fences += 1,
             _ => return,
         };
         self.judge(&key, verdict);
@@ -92,7 +92,7 @@ impl Checker {
 
     /// Checks an eviction or a deletion by Quorate just before the API server carries it out.
     pub(crate) fn removes(&mut self, op: &Op, key: &PodKey, history: &History) {
-        let is_move = matches!(op, Op::Repair(_));
+        let is_move = matches!(op, Op::Evict { .. });
         let removal = if is_move { Removal::Moved } else { Removal::Preempted };
         let mut databases = self.repair.workloads.iter().flat_map(|all| &all.databases);
         let is_member = databases.any(|database| database.member_keys().any(|it| it == *key));

@@ -17,7 +17,7 @@ use crate::kubernetes::connection::{Connection, Purpose, describe};
 use crate::kubernetes::requests::{self, MERGE_PATCH, Written};
 use crate::kubernetes::untyped::{ask_json, items};
 use crate::model::{CLOSED_KEY, NO_SCHEDULE};
-use crate::scheduler::RepairOp;
+use crate::scheduler::Op;
 use crate::steps::url_segment;
 
 const ANSWER_DEADLINE: Duration = Duration::from_secs(30);
@@ -75,8 +75,8 @@ impl Session {
     }
 
     /// Sends a call of a move, as the daemon does.
-    pub(crate) fn call(&self, op: &RepairOp) -> Result<Value, WriteError> {
-        self.send(requests::repair(op, Timestamp::now()).1)
+    pub(crate) fn call(&self, op: &Op) -> Result<Value, WriteError> {
+        self.send(requests::call(op, Timestamp::now()).1)
     }
 
     pub(crate) fn watch(&self, listing: &Listing) -> Changes {

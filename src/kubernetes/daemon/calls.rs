@@ -15,7 +15,7 @@ use crate::kubernetes::clock::Clock;
 use crate::kubernetes::permit::{Permit, Tenure};
 use crate::kubernetes::requests::RequestError;
 use crate::metrics;
-use crate::scheduler::{Effect, Op, RepairOp, Reply};
+use crate::scheduler::{Effect, Op, Reply};
 
 /// Sends bindings, fences and reads. The process limits how many run at the same time.
 pub(super) struct CallSender {
@@ -48,9 +48,8 @@ impl CallSender {
         let replies = self.replies.clone();
         let id = effect.id;
         // A claim can have the same name as its pod, so its answer must not be decoded as a pod.
-        let about_pod =
-            !matches!(effect.op, Op::Write { .. } | Op::Repair(RepairOp::ReadLease { .. }));
-        let lists_events = matches!(effect.op, Op::Repair(RepairOp::FindScaleUp { .. }));
+        let about_pod = !matches!(effect.op, Op::Write { .. } | Op::ReadLease { .. });
+        let lists_events = matches!(effect.op, Op::FindScaleUp { .. });
         let permit = Permit::new(self.clock, &self.tenure, effect.epoch, effect.not_after);
         let deadline = Point::now() + effect.answer_within;
         let call = async move {

@@ -20,7 +20,7 @@ use crate::kubernetes::clock::Clock;
 use crate::kubernetes::requests;
 use crate::model::Instant;
 use crate::process::{Delivery, Process, ProcessStep, Statement};
-use crate::scheduler::{Effect, Event, Op, RepairOp, Reply};
+use crate::scheduler::{Effect, Event, Op, Reply};
 
 /// How many events are handled before the next decisions. Events that arrive together can exceed
 /// this.
@@ -232,32 +232,13 @@ async fn asked_to_stop(stop: &mut watch::Receiver<bool>) {
 
 impl Outbox {
     fn send(&self, effect: Effect) {
-        let call = |what, written| self.calls.send(what, &effect, written);
-        match &effect.op {
-            Op::Bind { pod, uid, resource_version, node, reasons } => {
-                let reasons = reasons.as_deref();
-                call("bind", requests::bind(pod, uid, resource_version, node, reasons))
-            }
-            Op::Fence { pod, uid, resource_version, value } => {
-                call("fence", requests::fence(pod, uid, resource_version, value))
-            }
-            Op::Nominate { pod, uid, node } => call("nominate", requests::nominate(pod, uid, node)),
-            Op::MarkVictim { pod, uid, message, observed_generation } => {
-                let now = jiff::Timestamp::now();
-                call(
-                    "mark_victim",
-                    requests::mark_victim(pod, uid, message, *observed_generation, now),
-                )
-            }
-            Op::DeletePod { pod, uid } => call("delete", requests::delete(pod, uid)),
-            Op::Write { write } => call("write", requests::claim(write)),
-            Op::GetPod { pod } => call("get", requests::get(pod)),
-            Op::Repair(RepairOp::Consult { .. }) => self.extenders.send(effect),
-            Op::Repair(op) => {
-                let (what, written) = requests::repair(op, jiff::Timestamp::now());
-                call(what, written)
-            }
+        match effect.op {
+            Op::Consult { .. } => self.extenders.send(effect),
             Op::PatchCondition { .. } | Op::Record { .. } => self.report(effect),
+            _ => {
+                let (what, written) = requests::call(&effect.op, jiff::Timestamp::now());
+                self.calls.send(what, &effect, written);
+            }
         }
     }
 

@@ -20,7 +20,7 @@ use std::time::Duration;
 
 pub(super) use self::lines::{Lines, Ticket};
 use super::binder::binding::ANSWER_AGE_MAX;
-use super::effect::{CALL_DEADLINE, Op, RepairOp};
+use super::effect::{CALL_DEADLINE, Op};
 use super::{Credit, Phase, Reply, Scheduler};
 use crate::framework::{EXTENDERS, Framework};
 use crate::metrics;
@@ -43,7 +43,7 @@ pub(super) struct Question {
 }
 
 impl Scheduler {
-    /// Turns on extenders, so the caller must answer [`RepairOp::Consult`]. CLI subcommands and
+    /// Turns on extenders, so the caller must answer [`Op::Consult`]. CLI subcommands and
     /// simulations that leave them off place pods as if extenders accepted every node.
     pub(crate) fn call_extenders(&mut self) {
         self.binder.calls.extenders = self.cache.snapshot.extenders.clone();
@@ -157,8 +157,8 @@ impl Scheduler {
             let extenders = ticket.extenders.clone();
             let configured = &self.cache.snapshot.extenders.configured;
             let calls: Duration = extenders.iter().map(|at| 2 * configured[*at].timeout()).sum();
-            let op = RepairOp::Consult { pod: queued.pod.key.clone(), uid, extenders, nodes };
-            let id = self.binder.calls.emit(Op::Repair(op), CALL_DEADLINE + calls, now);
+            let op = Op::Consult { pod: queued.pod.key.clone(), uid, extenders, nodes };
+            let id = self.binder.calls.emit(op, CALL_DEADLINE + calls, now);
             self.extender_lines.note_sent(ticket, id);
         }
     }

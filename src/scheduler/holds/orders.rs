@@ -16,7 +16,7 @@ use crate::cache::Cache;
 use crate::framework::Framework;
 use crate::metrics;
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::RepairOp;
+use crate::scheduler::Op;
 use crate::scheduler::own_pods::{Keeper, Order, OwnPodTemplate};
 use crate::snapshot::PodInfo;
 
@@ -155,7 +155,7 @@ impl Orders<'_> {
         let key = PodKey::new(self.namespace.clone(), name.clone());
         let label = self.keeper.hold_label();
         let requested = &sized_like.template.usage.requested;
-        let creation = |template: &OwnPodTemplate| RepairOp::CreateHold {
+        let creation = |template: &OwnPodTemplate| Op::CreateHold {
             pod: key.clone(),
             manifest: template.hold(&key, &label, room, requested, class),
             priority,

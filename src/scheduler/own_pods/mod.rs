@@ -24,7 +24,7 @@ pub(super) use self::shown::ShownPod;
 use self::wanted::{Answer, FAILING_MAX, SHOWN_WITHIN, Step, WantedPod};
 pub(super) use self::wanted::{Order, OrderState};
 use super::binder::OpenCalls;
-use super::{EffectId, Op, Outcome, RepairOp, Reply};
+use super::{EffectId, Op, Outcome, Reply};
 use crate::api::hold::HOLD;
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
 use crate::api::own_pod::OwnPodKind;
@@ -200,7 +200,7 @@ impl Keeper {
     pub(super) fn order(
         &mut self,
         order: Order,
-        creation: impl FnOnce(&OwnPodTemplate) -> RepairOp,
+        creation: impl FnOnce(&OwnPodTemplate) -> Op,
         now: Instant,
     ) -> OrderState {
         let wanted = self.wanted.entry(order.key.clone());

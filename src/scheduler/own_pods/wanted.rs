@@ -10,7 +10,7 @@ use super::losses::Losses;
 use crate::api::own_pod::OwnPodKind;
 use crate::model::{Instant, PodKey, Str, is_older};
 use crate::scheduler::binder::longer;
-use crate::scheduler::{Condition, Op, Outcome, RepairOp, Reply};
+use crate::scheduler::{Condition, Op, Outcome, Reply};
 use crate::waiting::SHORT_WAIT;
 
 /// A call is sent again if the watch does not show its result within this time.
@@ -81,7 +81,7 @@ pub(super) struct WantedPod {
     pub is_renewal_awaited: bool,
     /// Whether a nomination without an answer might still land. The pod may not be shown yet.
     pub is_in_doubt: bool,
-    creation: RepairOp,
+    creation: Op,
     /// The uid in the reply to the creation, until the watch shows the pod. It lets a hold get its
     /// node while the watch lags.
     unseen_uid: Option<Str>,
@@ -114,7 +114,7 @@ pub(super) enum Answer {
 }
 
 impl WantedPod {
-    pub(super) fn new(order: Order, creation: RepairOp) -> Self {
+    pub(super) fn new(order: Order, creation: Op) -> Self {
         Self {
             order,
             state: OrderState::Pending,
@@ -204,16 +204,16 @@ impl WantedPod {
         let uid = shown.map(|pod| &pod.uid).or(self.unseen_uid.as_ref());
         let uid = uid.cloned().unwrap_or_default();
         match step {
-            Step::Create => Op::Repair(self.creation.clone()),
+            Step::Create => self.creation.clone(),
             Step::Nominate => {
                 let node = self.order.nominated_node.clone();
                 match self.new_member(shown) {
-                    Some(member) => Op::Repair(RepairOp::PassHold { pod, uid, member, node }),
+                    Some(member) => Op::PassHold { pod, uid, member, node },
                     None => Op::Nominate { pod, uid, node },
                 }
             }
             Step::MarkUnschedulable => Op::PatchCondition { pod, uid, condition: unschedulable() },
-            Step::Renew => Op::Repair(RepairOp::RenewHold { pod, uid }),
+            Step::Renew => Op::RenewHold { pod, uid },
             Step::Remove => Op::DeletePod { pod, uid },
         }
     }

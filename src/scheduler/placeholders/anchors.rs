@@ -18,7 +18,7 @@ use crate::plugins::demands::demands;
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::own_pods::{Keeper, Order, OwnPodTemplate, ShownPod, report_failure};
 use crate::scheduler::pending::Pending;
-use crate::scheduler::{PlaceholderSettings, RepairOp};
+use crate::scheduler::{Op, PlaceholderSettings};
 use crate::snapshot::{NodeIndex, PodInfo};
 
 /// The most pods that block scale-down, cluster-wide. Each scheduler loop pass reads them all.
@@ -303,7 +303,7 @@ impl Anchor {
 
     fn order(&self, settings: &PlaceholderSettings, keeper: &mut Keeper, now: Instant) {
         let Self { key, member, node, node_uid, .. } = self;
-        let creation = |template: &OwnPodTemplate| RepairOp::CreatePlaceholder {
+        let creation = |template: &OwnPodTemplate| Op::CreatePlaceholder {
             pod: key.clone(),
             manifest: template.anchor(key, settings, member.as_ref(), node, node_uid),
         };

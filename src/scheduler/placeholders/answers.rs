@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::model::{Instant, Str};
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::own_pods::ShownPod;
-use crate::scheduler::{EffectId, Op, Outcome, RepairOp, Reply};
+use crate::scheduler::{EffectId, Op, Outcome, Reply};
 use crate::snapshot::NODE_START_MAX;
 
 /// How often a placeholder's events are read. Cluster Autoscaler checks pending pods every 10 s.
@@ -64,8 +64,8 @@ impl Answers {
             let new = Look { member: member.clone(), call: None, first: now, next };
             let mut look = earlier.remove(uid).filter(|look| look.member == *member).unwrap_or(new);
             if look.next.is_some_and(|next| next <= now) {
-                let op = RepairOp::FindScaleUp { pod: key.clone(), uid: uid.clone() };
-                look.call = Some(calls.send_unshared(Op::Repair(op), now));
+                let op = Op::FindScaleUp { pod: key.clone(), uid: uid.clone() };
+                look.call = Some(calls.send_unshared(op, now));
                 look.next = match now.since(look.first) < NODE_START_MAX {
                     true => next,
                     false => has_autoscaler.then(|| now.plus(LATER_LOOK_EVERY)),

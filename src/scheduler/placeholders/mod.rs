@@ -32,7 +32,7 @@ pub(super) use self::request::NodeRequest;
 use self::slots::Slots;
 use super::own_pods::{Keeper, Order, OrderState};
 use super::specs::Specs;
-use super::{Pending, RepairOp, Reply, Scheduler};
+use super::{Op, Pending, Reply, Scheduler};
 use crate::api::own_pod::OwnPodKind;
 use crate::api::{self, Change, ObjectChange};
 use crate::cache::Cache;
@@ -150,8 +150,7 @@ impl Placeholders {
             }
             ordered.insert(key.clone(), uid.clone());
             let order = Order { kind, key: key.clone(), member, nominated_node: Str::default() };
-            let state =
-                keeper.order(order, |_| RepairOp::CreatePlaceholder { pod: key, manifest }, now);
+            let state = keeper.order(order, |_| Op::CreatePlaceholder { pod: key, manifest }, now);
             in_vain.extend(matches!(state, OrderState::Failed(_)).then_some(uid));
         }
         keeper.adopt(kind);

@@ -3,11 +3,11 @@
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{RecordedCall, hash_lines};
+use super::{HashedOp, RecordedCall, hash_lines};
 use crate::api::decode::from_json;
 use crate::lease::LeaseEpoch;
 use crate::model::Instant;
-use crate::scheduler::effect::{Effect, EffectId, Op};
+use crate::scheduler::effect::{Effect, EffectId};
 
 pub(super) const SCHEMA: &str = "quorate.dev/recording/v1";
 
@@ -17,7 +17,7 @@ struct HashedEffect<'a> {
     id: EffectId,
     epoch: LeaseEpoch,
     not_after: Instant,
-    op: &'a Op,
+    op: HashedOp<'a>,
 }
 
 /// Converts a call to the current format. In v1, each kind had its own event instead of `Object`.
@@ -36,6 +36,6 @@ pub(super) fn effects_hash(effects: &[Effect]) -> serde_json::Result<String> {
         id: effect.id,
         epoch: effect.epoch,
         not_after: effect.not_after,
-        op: &effect.op,
+        op: HashedOp::of(&effect.op),
     }))
 }

@@ -8,7 +8,7 @@ use crate::model::{Instant, Str};
 use crate::moves::{self, Call, Executor};
 use crate::safety::Restriction;
 use crate::scheduler::binder::OpenCalls;
-use crate::scheduler::{EffectId, Op, RepairOp};
+use crate::scheduler::{EffectId, Op};
 use crate::snapshot::Snapshot;
 use crate::steps::Command;
 
@@ -125,13 +125,11 @@ impl Record {
     pub(super) fn store(&mut self, calls: &mut OpenCalls, now: Instant) -> Option<Instant> {
         let key = self.wanted().key();
         let op = match (self.retention, &self.stored) {
-            (Retention::Delete, Some(_)) => RepairOp::DeleteMove { key },
+            (Retention::Delete, Some(_)) => Op::DeleteMove { key },
             (Retention::Delete | Retention::Deleted, _) => return None,
             _ if self.is_stored() => return None,
-            (Retention::Keep, None) => {
-                RepairOp::CreateMove { object: self.wanted().clone().into() }
-            }
-            (Retention::Keep, Some((version, _))) => RepairOp::UpdateMove {
+            (Retention::Keep, None) => Op::CreateMove { object: self.wanted().clone().into() },
+            (Retention::Keep, Some((version, _))) => Op::UpdateMove {
                 key,
                 resource_version: version.clone(),
                 status: self.wanted().status.clone(),
@@ -139,7 +137,7 @@ impl Record {
         };
 
         if self.write.is_none_or(|(_, next)| next <= now) {
-            self.write = Some((calls.send_unshared(Op::Repair(op), now), now.plus(SHOWN_WITHIN)));
+            self.write = Some((calls.send_unshared(op, now), now.plus(SHOWN_WITHIN)));
         }
         self.write.map(|(_, next)| next)
     }

@@ -14,7 +14,7 @@ use crate::model::Instant;
 use crate::moves::{Call, CallResult, Caller, Next, Observed, Output};
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::holds::HoldState;
-use crate::scheduler::{Op, Outcome, RepairOp, Reply};
+use crate::scheduler::{Op, Outcome, Reply};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
 
 /// The most pending pods to test for a fit in the room that a moving member would free.
@@ -116,7 +116,7 @@ impl Running<'_> {
         for output in self.record.executor.take_outputs() {
             match output {
                 Output::Call(call) => {
-                    let op = Op::Repair(RepairOp::of(&call, self.record.wanted(), now));
+                    let op = Op::of_move(&call, self.record.wanted(), now);
                     self.record.calls.retain(|(_, earlier)| *earlier != call);
                     self.record.calls.push((self.calls.send_unshared(op, now), call));
                 }

@@ -11,7 +11,7 @@ use crate::config::{SchedulerConfiguration, resolve};
 use crate::model::PodKey;
 use crate::placement::ZONE;
 use crate::plugins::registry;
-use crate::scheduler::{Event, Op, Outcome, RepairOp, RepairSettings, Reply};
+use crate::scheduler::{Event, Op, Outcome, RepairSettings, Reply};
 use crate::testing::pod;
 use crate::testing::storage::claim;
 
@@ -38,7 +38,7 @@ fn without_zone_c(node: &str) -> Option<i64> {
 
 fn questions(site: &Site) -> Vec<String> {
     let questions = site.calls.iter().filter_map(|op| match op {
-        Op::Repair(RepairOp::Consult { nodes, .. }) => Some(nodes.join(" ")),
+        Op::Consult { nodes, .. } => Some(nodes.join(" ")),
         _ => None,
     });
     questions.collect()
@@ -112,8 +112,7 @@ fn an_extender_that_hangs_delays_only_its_own_pods() {
     let managed = ["x.io/hangs", "x.io/works"];
     let managed = managed.map(|name| json!([{"name": name, "ignoredByScheduler": true}]));
     let mut site = extend(Site::new(None), &managed);
-    site.loses =
-        |op| matches!(op, Op::Repair(RepairOp::Consult { extenders, .. }) if extenders[0] == 0);
+    site.loses = |op| matches!(op, Op::Consult { extenders, .. } if extenders[0] == 0);
     let with =
         |name: &str, resource| pod(name).scheduler_name("quorate").requests(&[(resource, "1")]);
     site.set(with("first", "x.io/hangs"));
@@ -252,7 +251,7 @@ fn a_node_that_gets_room_during_the_last_question_is_offered_without_a_long_back
     site.set(pod("large").requests(&[("cpu", "2")]).on("a1"));
     site.set(pod("late").scheduler_name("quorate").requests(&[("cpu", "2")]));
     site.pass(30 * MINUTE);
-    site.loses = |op| matches!(op, Op::Repair(RepairOp::Consult { .. }));
+    site.loses = |op| matches!(op, Op::Consult { .. });
     site.pass(5 * MINUTE);
     assert_eq!(questions(&site).last().unwrap(), "b1");
 

@@ -12,7 +12,7 @@ use super::waiting::third;
 use crate::api::Object;
 use crate::api::phase::DELAYED;
 use crate::model::PodKey;
-use crate::scheduler::{Op, RepairOp};
+use crate::scheduler::Op;
 
 /// Deletes a pod that has a finalizer.
 fn terminate(site: &mut Site, name: &str) {
@@ -83,7 +83,7 @@ fn a_pod_that_stays_in_a_phase_says_so_once_and_why_repeats_it() {
             assert_eq!(advice.contains(told) && !advice.contains("no scheduler"), is_repeated);
         }
     };
-    check(|op| matches!(op, Op::Repair(RepairOp::Consult { .. })), "Asking, the pod waits for an");
+    check(|op| matches!(op, Op::Consult { .. }), "Asking, the pod waits for an");
     check(is_creation, "Securing, the pod waits for a hold on node a1: the API server has not");
     check(|_| false, "Binding, the pod waits for its volumes on node a1");
 }

@@ -14,7 +14,7 @@ use crate::model::{CORDONED, Instant, PodKey, Str, later};
 use crate::placement::{HOST, ZONE};
 use crate::plugins::registry;
 use crate::scheduler::{
-    Credit, Effect, EffectId, Event, HoldSettings, Op, Outcome, PlaceholderSettings, RepairOp,
+    Credit, Effect, EffectId, Event, HoldSettings, Op, Outcome, PlaceholderSettings,
     RepairSettings, Reply, Scheduler, Setup,
 };
 use crate::sim::api_server::ApiServer;
@@ -280,7 +280,7 @@ impl Site {
                 self.calls.push(effect.op.clone());
                 if (self.loses)(&effect.op) || matches!(effect.op, Op::Write { .. }) {
                     if key_of(&effect.op).is_some_and(|pod| pod.namespace == HOLDS)
-                        || matches!(effect.op, Op::Repair(RepairOp::CreateHold { .. }))
+                        || matches!(effect.op, Op::CreateHold { .. })
                     {
                         self.timeouts.insert((self.now.plus(effect.answer_within), effect.id));
                     }
@@ -300,17 +300,17 @@ impl Site {
     }
 
     pub(crate) fn carry_out(&mut self, effect: &Effect) {
-        if let Op::Repair(RepairOp::ReadLease { node }) = &effect.op {
+        if let Op::ReadLease { node } = &effect.op {
             let renewed = if self.dead.contains(&&**node) { Instant::default() } else { self.now };
             let outcome = Outcome::Applied(Some(lease_version(renewed)));
             return self.answer(Reply::new(effect.id, outcome));
         }
-        if matches!(effect.op, Op::Repair(RepairOp::FindScaleUp { .. })) {
+        if matches!(effect.op, Op::FindScaleUp { .. }) {
             let reason = self.promises_nodes.then(|| "TriggeredScaleUp".into());
             let reply = Reply::new(effect.id, Outcome::Applied(reason));
             return self.answer(Reply { message: self.refusal.into(), ..reply });
         }
-        if let Op::Repair(RepairOp::Consult { nodes, .. }) = &effect.op {
+        if let Op::Consult { nodes, .. } = &effect.op {
             let mut answer = Box::new(ExtenderAnswer::default());
             for node in nodes.iter().cloned() {
                 match (self.extender)(&node) {
@@ -342,9 +342,7 @@ impl Site {
     /// The names of the pods that Quorate has tried to evict or to preempt.
     pub(crate) fn evicted(&self) -> Vec<&str> {
         let names = self.calls.iter().filter_map(|op| match op {
-            Op::Repair(RepairOp::Evict { pod, .. }) | Op::MarkVictim { pod, .. } => {
-                Some(&*pod.name)
-            }
+            Op::Evict { pod, .. } | Op::MarkVictim { pod, .. } => Some(&*pod.name),
             _ => None,
         });
         names.collect()

@@ -7,7 +7,7 @@ use quorate::internal::api::{Format, Move, decode};
 use quorate::internal::config::resolve;
 use quorate::internal::model::Instant;
 use quorate::internal::plugins::registry;
-use quorate::internal::scheduler::{Credit, Event, Op, RepairOp, RepairSettings, Scheduler};
+use quorate::internal::scheduler::{Credit, Event, Op, RepairSettings, Scheduler};
 use serde_json::json;
 
 use super::user::Harm;
@@ -79,7 +79,7 @@ fn repair(world: &World) -> Vec<Move> {
     }
 
     let moves = effects.into_iter().filter_map(|effect| match effect.op {
-        Op::Repair(RepairOp::CreateMove { object }) => Some(*object),
+        Op::CreateMove { object } => Some(*object),
         _ => None,
     });
     moves.filter(|object| !object.spec.from.is_empty()).collect()

@@ -29,7 +29,7 @@ use crate::kubernetes::requests;
 use crate::kubernetes::wire::{self, Raw};
 use crate::metrics;
 use crate::model::{PodKey, Str};
-use crate::scheduler::{CALL_DEADLINE, Effect, Op, Outcome, RepairOp, Reply};
+use crate::scheduler::{CALL_DEADLINE, Effect, Op, Outcome, Reply};
 use crate::snapshot::ExtenderAnswer;
 
 /// Extenders score from 0 to 10, and plugins from 0 to 100.
@@ -73,7 +73,7 @@ impl ExtenderCalls {
     /// Starts the calls of a question. The reply arrives on the channel.
     pub(super) fn send(self: &Arc<Self>, effect: Effect) {
         let Effect { id, epoch, not_after, answer_within, op } = effect;
-        let Op::Repair(RepairOp::Consult { pod, uid, extenders, nodes }) = op else { return };
+        let Op::Consult { pod, uid, extenders, nodes } = op else { return };
         // A call can reserve disks, so it needs the lease as a write does.
         let permit = Permit::new(self.clock, &self.tenure, epoch, not_after.plus(answer_within));
         let calls = self.clone();

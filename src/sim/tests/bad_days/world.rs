@@ -16,7 +16,7 @@ use crate::framework::Write;
 use crate::model::{Instant, PodKey, Str, later};
 use crate::placement::{HOST, ZONE};
 use crate::plugins::registry;
-use crate::scheduler::{Credit, Effect, Event, Op, Outcome, RepairOp, Reply, Scheduler, Setup};
+use crate::scheduler::{Credit, Effect, Event, Op, Outcome, Reply, Scheduler, Setup};
 use crate::sim::agenda::Agenda;
 use crate::sim::api_server::ApiServer;
 use crate::sim::controllers::set_ready;
@@ -146,8 +146,7 @@ impl<'a> World<'a> {
     }
 
     fn happen(&mut self, happening: Happening) {
-        let is_renewal =
-            |effect: &Effect| matches!(effect.op, Op::Repair(RepairOp::RenewHold { .. }));
+        let is_renewal = |effect: &Effect| matches!(effect.op, Op::RenewHold { .. });
         if !matches!(&happening, Happening::CallArrives(_, effect) if is_renewal(effect)) {
             self.changed = self.now;
         }
@@ -201,10 +200,7 @@ impl<'a> World<'a> {
         *wake = scheduler.advance(now, Credit { binds: 32 }, &mut effects);
 
         for effect in effects.into_iter().filter(|effect| !matches!(effect.op, Op::Record { .. })) {
-            let creates = matches!(
-                effect.op,
-                Op::Repair(RepairOp::CreateHold { .. } | RepairOp::CreatePlaceholder { .. })
-            );
+            let creates = matches!(effect.op, Op::CreateHold { .. } | Op::CreatePlaceholder { .. });
             let strikes = |it: &Trouble| {
                 it.time.contains(&now.since(Instant(0))) && (creates || !it.is_webhook)
             };
@@ -239,7 +235,7 @@ impl<'a> World<'a> {
         result.event.into_iter().for_each(|event| self.publish(event));
 
         match &effect.op {
-            Op::Nominate { node, .. } | Op::Repair(RepairOp::PassHold { node, .. }) => {
+            Op::Nominate { node, .. } | Op::PassHold { node, .. } => {
                 assert!(!node.contains(POOL), "a hold is on {node}: {}", self.day.summary());
             }
             Op::Write { write: Write::SelectNode { claim, node, .. } } if is_applied => {

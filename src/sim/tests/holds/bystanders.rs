@@ -6,7 +6,7 @@ use super::{SECOND, holds, with_disk};
 use crate::api::Kind;
 use crate::model::PodKey;
 use crate::placement::HOST;
-use crate::scheduler::{Event, Op, RepairOp};
+use crate::scheduler::{Event, Op};
 use crate::sim::tests::site::{HOLDS, MINUTE, Site, host, member, ready, web};
 use crate::sim::tests::waiting::{fill_zone_c, third, two_members};
 use crate::testing::storage::volume;
@@ -95,7 +95,7 @@ fn room_is_held_without_a_gap_when_a_lower_rival_follows() {
     site.pass(2 * SECOND);
     assert_eq!(site.barriers(), [1000], "the next rival may come at once");
 
-    site.loses = |op| matches!(op, Op::Repair(RepairOp::CreateHold { .. }));
+    site.loses = |op| matches!(op, Op::CreateHold { .. });
     site.set(rival(0, "1").uid("next"));
     site.pass(2 * SECOND);
     assert_eq!(site.barriers(), [1000], "the second pod does not exist yet");
@@ -244,7 +244,7 @@ fn a_hold_is_renewed_while_it_keeps_room() {
     site.pass(MINUTE);
     site.remove("db-1");
     site.pass(21 * SECOND);
-    let is_renewal = |op: &&Op| matches!(op, Op::Repair(RepairOp::RenewHold { .. }));
+    let is_renewal = |op: &&Op| matches!(op, Op::RenewHold { .. });
     assert_eq!(site.calls.iter().filter(is_renewal).count(), 4);
 }
 

@@ -22,7 +22,7 @@ use crate::api::hold::HeldRoom;
 use crate::api::{self, MovePhase};
 use crate::model::PodKey;
 use crate::placement::{HOST, ZONE};
-use crate::scheduler::{Event, Op, Outcome, RepairOp, Reply};
+use crate::scheduler::{Event, Op, Outcome, Reply};
 use crate::testing::storage::{claim, volume};
 use crate::testing::{PodBuilder, pod};
 
@@ -94,7 +94,7 @@ fn bound(site: &Site) -> usize {
 }
 
 pub fn is_creation(op: &Op) -> bool {
-    matches!(op, Op::Repair(RepairOp::CreateHold { .. }))
+    matches!(op, Op::CreateHold { .. })
 }
 
 #[test]

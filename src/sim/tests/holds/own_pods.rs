@@ -8,7 +8,7 @@ use super::rivals::{rival, unschedulable};
 use super::{SECOND, events, holds, is_creation, with_disk};
 use crate::api::Pod;
 use crate::model::PodKey;
-use crate::scheduler::{Op, Outcome, RepairOp, Reply};
+use crate::scheduler::{Op, Outcome, Reply};
 use crate::sim::tests::site::{HOLDS, MINUTE, Site, member};
 
 const NO_WEBHOOK: (u16, &str) = (424, "failed calling webhook");
@@ -155,7 +155,7 @@ fn a_hold_that_a_webhook_has_shrunk_is_reported() {
     site.set(with_disk(0));
     site.pass(SECOND);
     let mut creation = site.lost.remove(0);
-    if let Op::Repair(RepairOp::CreateHold { manifest, .. }) = &mut creation.op {
+    if let Op::CreateHold { manifest, .. } = &mut creation.op {
         manifest["spec"]["containers"][0]["resources"]["requests"]["cpu"] = json!("500m");
     }
     site.carry_out(&creation);

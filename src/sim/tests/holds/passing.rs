@@ -2,13 +2,13 @@
 
 use super::{SECOND, holds, is_creation, with_disk};
 use crate::placement::HOST;
-use crate::scheduler::{Event, Op, Outcome, RepairOp, Reply};
+use crate::scheduler::{Event, Op, Outcome, Reply};
 use crate::sim::tests::site::{HOLDS, Site, host};
 use crate::testing::storage::claim;
 use crate::testing::{PodBuilder, pod};
 
 fn is_pass(op: &Op) -> bool {
-    matches!(op, Op::Repair(RepairOp::PassHold { .. }))
+    matches!(op, Op::PassHold { .. })
 }
 
 /// `db-0` waits for its volume on `a1`.

@@ -6,7 +6,7 @@ use crate::api::{self, Change, ObjectChange};
 use crate::framework::Write;
 use crate::model::PodKey;
 use crate::placement::HOST;
-use crate::scheduler::{Event, Op, Outcome, RepairOp, Reply};
+use crate::scheduler::{Event, Op, Outcome, Reply};
 use crate::sim::tests::neighbours;
 use crate::sim::tests::one_answer::advice_for_third;
 use crate::sim::tests::site::{HOLDS, MINUTE, Site, host, member, web};
@@ -145,7 +145,7 @@ fn no_volume_is_ordered_while_the_watch_does_not_show_a_hold_that_exists() {
 #[test]
 fn the_wait_for_bindings_ends_only_when_the_watch_shows_a_later_write() {
     let mut site = Site::with_one_node("4");
-    site.loses = |op| matches!(op, Op::Repair(RepairOp::RenewHold { .. }));
+    site.loses = |op| matches!(op, Op::RenewHold { .. });
     site.set(unschedulable(rival("batch", "3")));
     site.set(with_disk(0));
     site.pass(2 * SECOND);
@@ -327,7 +327,7 @@ fn a_hold_that_is_raised_again_does_not_count_on_a_pod_whose_deletion_is_under_w
 fn without_its_priority_class_a_hold_has_that_of_its_member() {
     let mut site = Site::with_one_node("4");
     site.add_node(host("b1", "4"));
-    site.refuses = |op| matches!(op, Op::Repair(RepairOp::CreateHold { priority: 1.., .. }));
+    site.refuses = |op| matches!(op, Op::CreateHold { priority: 1.., .. });
     for ordinal in 0..2 {
         site.set(with_disk(ordinal));
         site.pass(SECOND);

@@ -9,7 +9,7 @@ use crate::api::Kind;
 use crate::api::autoscaler::{DELETION_CANDIDATE, SCALE_DOWN_DISABLED};
 use crate::api::moves::ANCHOR_LABEL;
 use crate::api::node_pool::POOL_LABEL;
-use crate::scheduler::{Event, Op, RepairOp};
+use crate::scheduler::{Event, Op};
 use crate::sim::tests::holds::{SECOND, events};
 use crate::sim::tests::site::{MINUTE, Site, host, member, ready, web};
 use crate::testing::storage::volume;
@@ -167,7 +167,7 @@ fn a_single_instance_has_no_anchor() {
 }
 
 fn is_creation(op: &Op) -> bool {
-    let Op::Repair(RepairOp::CreatePlaceholder { pod, .. }) = op else { return false };
+    let Op::CreatePlaceholder { pod, .. } = op else { return false };
     pod.name.starts_with("anchor")
 }
 
@@ -182,7 +182,7 @@ fn pass_with_minimum(site: &mut Site, time: Duration) {
         site.pass(SECOND / 4);
         let calls: Vec<_> = site.lost.extract_if(.., |call| is_creation(&call.op)).collect();
         for mut call in calls {
-            if let Op::Repair(RepairOp::CreatePlaceholder { manifest, .. }) = &mut call.op {
+            if let Op::CreatePlaceholder { manifest, .. } = &mut call.op {
                 manifest["spec"]["containers"][0]["resources"]["requests"]["cpu"] = json!("500m");
             }
             site.carry_out(&call);

@@ -16,7 +16,7 @@ use crate::api::own_pod::MEMBER;
 use crate::api::{self, Kind, ObjectChange};
 use crate::model::{CORDONED, PodKey};
 use crate::placement::{HOST, ZONE};
-use crate::scheduler::{Event, Op, RepairOp};
+use crate::scheduler::{Event, Op};
 use crate::testing::storage::volume;
 
 /// The third member has no room in zone c.
@@ -317,7 +317,7 @@ fn an_anchor_is_replaced_if_it_fails_and_ends_if_its_database_opts_out() {
 fn a_refused_placeholder_or_anchor_is_reported_once_and_tried_again() {
     let mut site = full(false);
     let mut check = |reason: &str, label: &str, change: fn(&mut Site)| {
-        site.refuses = |op| matches!(op, Op::Repair(RepairOp::CreatePlaceholder { .. }));
+        site.refuses = |op| matches!(op, Op::CreatePlaceholder { .. });
         change(&mut site);
         site.pass(MINUTE);
         assert!(matches!(events(&site, reason)[..], [text] if text.ends_with("exceeded quota")));

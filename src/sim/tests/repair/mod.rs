@@ -11,7 +11,7 @@ use crate::api::MovePhase::{Cancelled, Failed, Proposed, Returning, Succeeded};
 use crate::api::{self, Kind, Present};
 use crate::placement::ZONE;
 use crate::planted::{Bug, check_found, plant};
-use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings, Reply};
+use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairSettings, Reply};
 use crate::testing::PodBuilder;
 
 type Change = fn(PodBuilder) -> PodBuilder;
@@ -60,7 +60,7 @@ pub fn add_budget(site: &mut Site, namespace: &str, unavailable: u32) {
 }
 
 pub fn is_eviction(op: &Op) -> bool {
-    matches!(op, Op::Repair(RepairOp::Evict { .. }))
+    matches!(op, Op::Evict { .. })
 }
 
 #[test]
@@ -104,7 +104,7 @@ fn repair_looks_again_when_a_node_has_grown() {
 #[test]
 fn a_move_that_was_not_stored_is_tried_again_in_a_quiet_cluster() {
     let mut site = usual();
-    site.loses = |op| matches!(op, Op::Repair(RepairOp::CreateMove { .. }));
+    site.loses = |op| matches!(op, Op::CreateMove { .. });
     site.pass(MINUTE + MINUTE / 10);
     site.loses = |_| false;
     site.pass(5 * MINUTE);
@@ -130,7 +130,7 @@ fn a_pod_that_is_too_small_does_not_take_the_room_of_one_that_is_enough() {
 fn no_pod_is_displaced_whose_other_node_has_filled_meanwhile() {
     let mut site = usual();
     fill_zone_c(&mut site, |pod| pod);
-    site.loses = |op| matches!(op, Op::Repair(RepairOp::CreateMove { .. }));
+    site.loses = |op| matches!(op, Op::CreateMove { .. });
     site.pass(MINUTE * 3 / 4);
     for node in ["a1", "a2", "b1"] {
         site.set(web(&format!("large-{node}"), node).requests(&[("cpu", "6")]));
@@ -146,7 +146,7 @@ fn no_pod_is_displaced_whose_other_node_has_filled_meanwhile() {
 fn a_plan_is_not_sent_again_after_its_displaced_pod_has_begun_to_leave() {
     let mut site = usual();
     fill_zone_c(&mut site, |pod| pod);
-    site.loses = |op| matches!(op, Op::Repair(RepairOp::CreateMove { .. }));
+    site.loses = |op| matches!(op, Op::CreateMove { .. });
     site.pass(MINUTE * 3 / 4);
     assert!(!site.lost.is_empty());
 
@@ -154,7 +154,7 @@ fn a_plan_is_not_sent_again_after_its_displaced_pod_has_begun_to_leave() {
     site.lost.clear();
     site.pass(MINUTE / 6);
     let is_outdated = |op: &Op| {
-        matches!(op, Op::Repair(RepairOp::CreateMove { object }) if object.status.phase.is_active()
+        matches!(op, Op::CreateMove { object } if object.status.phase.is_active()
             && object.spec.displaced.iter().any(|pod| pod.name == "web-1"))
     };
     assert!(!site.lost.iter().any(|effect| is_outdated(&effect.op)));
@@ -248,7 +248,7 @@ fn the_replica_moves_and_the_primary_stays() {
 #[test]
 fn nothing_is_evicted_before_the_move_is_stored() {
     let mut site = usual();
-    site.loses = |op| matches!(op, Op::Repair(RepairOp::CreateMove { .. }));
+    site.loses = |op| matches!(op, Op::CreateMove { .. });
     site.pass(10 * MINUTE);
     assert!(!site.lost.is_empty() && site.evicted().is_empty(), "{:?}", site.evicted());
 }
@@ -303,7 +303,7 @@ fn no_member_moves_while_another_is_about_to_restart() {
 #[test]
 fn a_member_that_an_answer_shows_to_be_down_stops_the_next_move() {
     let mut site = usual();
-    site.loses = |op| is_eviction(op) || matches!(op, Op::Repair(RepairOp::FenceEviction { .. }));
+    site.loses = |op| is_eviction(op) || matches!(op, Op::FenceEviction { .. });
     site.pass(MINUTE);
     site.answer(Reply::new(site.lost[0].id, Outcome::Unknown));
     site.pass(MINUTE / 60);

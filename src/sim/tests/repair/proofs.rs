@@ -9,7 +9,7 @@ use crate::api::{CustomResource, Kind, MovePhase, ObjectChange};
 use crate::model::PodKey;
 use crate::placement::HOST;
 use crate::planted::{Bug, plant};
-use crate::scheduler::{Event, Op, Outcome, RepairOp, RepairSettings, Reply};
+use crate::scheduler::{Event, Op, Outcome, RepairSettings, Reply};
 use crate::sim::tests::site::{MINUTE, Site, host, member, ready};
 use crate::sim::tests::waiting::{fill_zone_c, third};
 use crate::testing::storage::volume;
@@ -59,7 +59,7 @@ fn nothing_moves_while_a_node_is_dead_but_looks_ready() {
 #[test]
 fn nothing_moves_if_leases_may_not_be_read() {
     let mut site = usual();
-    site.refuses = |op| matches!(op, Op::Repair(RepairOp::ReadLease { .. }));
+    site.refuses = |op| matches!(op, Op::ReadLease { .. });
     site.pass(10 * MINUTE);
     assert_eq!(site.evicted(), [""; 0]);
     assert!(message(&site, Cancelled).starts_with("nothing shows that node"));
@@ -216,7 +216,7 @@ fn repair_keeps_away_from_a_database_that_a_command_moves_until_that_is_gone() {
         "status": {"phase": "Evicting"},
     });
     let object = Box::new(serde_json::from_value(object).unwrap());
-    let created = site.api.call(&Op::Repair(RepairOp::CreateMove { object }));
+    let created = site.api.call(&Op::CreateMove { object });
     site.see(created.event.unwrap());
     site.pass(9 * MINUTE);
     assert_eq!((site.calls.len(), site.phases()), (0, vec![Evicting]));
@@ -232,7 +232,7 @@ fn members_removed(bug: Bug, scenario: fn() -> Site) -> [usize; 2] {
         let site = scenario();
         plant(None);
         let removed = site.calls.iter().filter_map(|op| match op {
-            Op::Repair(RepairOp::Evict { pod, .. }) | Op::DeletePod { pod, .. } => Some(&pod.name),
+            Op::Evict { pod, .. } | Op::DeletePod { pod, .. } => Some(&pod.name),
             _ => None,
         });
         removed

@@ -12,9 +12,7 @@ use crate::api::{Change, DEFAULT_SCHEDULER, ObjectChange};
 use crate::framework::{Framework, ProfileError, Registry};
 use crate::model::{Instant, Str};
 use crate::queue::UNSCHEDULABLE_MAX;
-use crate::scheduler::{
-    Credit, Event, Op, Outcome, RepairOp, RepairSettings, Reply, Scheduler, Setup,
-};
+use crate::scheduler::{Credit, Event, Op, Outcome, RepairSettings, Reply, Scheduler, Setup};
 use crate::sim::error::SimulationError;
 use crate::sim::placer::{Placer, PlacerSettings};
 use crate::sim::probe::Probe;
@@ -154,17 +152,17 @@ impl World<'_> {
     }
 
     fn answer(&mut self, op: &Op, reply: &mut Reply) {
-        if let Op::Repair(RepairOp::ReadLease { node }) = op {
+        if let Op::ReadLease { node } = op {
             let is_on = self.hosts.get(node).is_some_and(|host| host.is_up());
             reply.outcome = Outcome::Applied(is_on.then(|| lease_version(self.now)));
             return;
         }
-        if let Op::Repair(RepairOp::FindScaleUp { uid, .. }) = op {
+        if let Op::FindScaleUp { uid, .. } = op {
             self.autoscaler.find_scale_up(uid, reply);
             return;
         }
         // The model of the API server deletes a pod at once. Here, its kubelet stops it first.
-        if let Op::DeletePod { pod, .. } | Op::Repair(RepairOp::Evict { pod, .. }) = op
+        if let Op::DeletePod { pod, .. } | Op::Evict { pod, .. } = op
             && let Some(pod) = self.api.pod(pod)
             && rule(op, Some(pod)) == Ruling::Deleted
         {
@@ -184,7 +182,7 @@ impl World<'_> {
             Op::Bind { pod, uid, .. } => {
                 self.on_bound(&PodId { key: pod.clone(), uid: uid.clone() }, event);
             }
-            Op::Repair(RepairOp::CreatePlaceholder { pod, .. }) => {
+            Op::CreatePlaceholder { pod, .. } => {
                 let Some(pod) = self.api.pod(pod) else { return };
                 self.counts.placeholders += u64::from(pod.spec.node_name.is_empty());
                 let pod = PodId::of(pod);
@@ -200,7 +198,7 @@ impl World<'_> {
 
     /// Carries out a preemption, an eviction, or the deletion of a placeholder or a hold.
     fn delete_for(&mut self, op: &Op, pod: &PodId) -> Outcome {
-        let is_eviction = matches!(op, Op::Repair(_));
+        let is_eviction = matches!(op, Op::Evict { .. });
         if is_eviction && !self.may_evict(pod) {
             return Outcome::Refused { code: 429, retry_after: None };
         }
