@@ -304,7 +304,7 @@ impl<'a> Totals<'a> {
         let keep_raw = matches!(keep, Keep::All(_));
         let same = contained(name, || stage.same_for_all())?;
         let needs_column = keep_raw || self.positions.is_some() && !matches!(keep, Keep::Nothing);
-        if let Some(score @ 0..=SCORE_MAX) = same.filter(|_| !needs_column) {
+        if !needs_column && let Some(score @ 0..=SCORE_MAX) = same {
             self.same += weight * score;
             keep.same(name, *weight, score);
             return Ok(());

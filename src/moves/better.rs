@@ -39,8 +39,12 @@ pub(crate) fn crowded_members<'g>(
 /// restarts without its siblings, because one of them then takes over.
 pub(super) fn may_be_primary(group: &GroupStanding<'_>, member: &Member) -> bool {
     let first = group.pods.primaries().find(|it| it.membership.primary == Primary::Predicted);
-    let restarted = first.filter(|_| group.definition.initial_primary == InitialPrimary::Ordinal0);
-    let restarted = restarted.and_then(|first| first.pod.creation_time());
+    let restarted = match first {
+        Some(first) if group.definition.initial_primary == InitialPrimary::Ordinal0 => {
+            first.pod.creation_time()
+        }
+        _ => None,
+    };
     let has_stayed = |other: &Member| {
         let times = other.pod.creation_time().zip(restarted);
         times.is_some_and(|(own, restarted)| later(own, CREATED_TOGETHER) < restarted)

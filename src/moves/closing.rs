@@ -31,5 +31,6 @@ fn whole_zone(view: &View<'_>, nodes: &[Str]) -> Option<Str> {
     let zones = view.topology(&ZONE.into());
     let zone = zones.domain(view.nodes().find(nodes.first()?)?)?;
     let inside = BTreeSet::from_iter(zones.nodes(zone).iter().map(|it| view.nodes().name(*it)));
-    zones.value(zone).filter(|_| inside == nodes.iter().collect()).cloned()
+    let name = zones.value(zone)?;
+    if inside == nodes.iter().collect() { Some(name.clone()) } else { None }
 }

@@ -208,7 +208,8 @@ impl Procedure<'_> {
         let title = self.preset.map_or("the database", |preset| &*preset.title);
         let manual = format!("follow the documentation of {title} for a lost disk");
         let how = how.or(is_unknown.then_some(&manual));
-        let how = how.filter(|_| self.planned.new_volumes && self.planned.rejoin.is_none());
+        let how =
+            if self.planned.new_volumes && self.planned.rejoin.is_none() { how } else { None };
         Step::manual(text).adding(Label::Fix, how).adding(Label::Risk, self.risks())
     }
 
@@ -239,7 +240,8 @@ impl Procedure<'_> {
             _ => true,
         });
         let guess = self.replacement().filter(|procedure| procedure.by == VerifiedBy::Guess);
-        let room = volumes::unknown_room(self.view, pod).filter(|_| self.planned.new_volumes);
+        let room =
+            if self.planned.new_volumes { volumes::unknown_room(self.view, pod) } else { None };
         let doubts = guess.map(|_| "the procedure is untested").into_iter().chain(room);
         let others = restrictions.map(ToString::to_string).chain(doubts.map(str::to_owned));
         self.caution().into_iter().chain(loss).chain(others).collect()
@@ -293,7 +295,8 @@ impl Procedure<'_> {
 
         if self.from().is_none() {
             let text = format!("check that {} is Pending, and the others are ready", pod.key.name);
-            let proof = self.proof(self.others().filter(|_| !is_lost(self.view, pod)));
+            let proof =
+                if is_lost(self.view, pod) { Vec::new() } else { self.proof(self.others()) };
             return Step::wait(text).with(checks).with(proof);
         }
         Step::wait("check that all members are ready, and that budgets allow an eviction")
@@ -309,8 +312,10 @@ impl Procedure<'_> {
     fn pause_check(&self) -> Option<Command> {
         let other = &self.granted().and(self.others().next())?.pod;
         let is_asked = self.view.snapshot().groups().has_answered(&other.key);
+        if is_asked && is_lost(self.view, &self.member.pod) {
+            return None;
+        }
         is_not_paused(self.view, self.group, other)
-            .filter(|_| !(is_asked && is_lost(self.view, &self.member.pod)))
     }
 
     fn marked(&self, step: Step) -> Step {
@@ -361,10 +366,13 @@ impl Procedure<'_> {
             ReplaceAction::Run(line) => Some(vec![self.command(line, self.member)?]),
         });
         let mut commands = commands.collect::<Option<Vec<_>>>().unwrap_or_default().concat();
-        let first = self.replacement().filter(|_| is_lost(self.view, pod)).into_iter();
-        let first =
-            first.flat_map(|it| it.if_lost()).filter_map(|it| self.command(it, self.member));
-        commands.splice(..0, first.filter(|_| self.from().is_none()));
+        if let Some(procedure) = self.replacement()
+            && is_lost(self.view, pod)
+            && self.from().is_none()
+        {
+            let first = procedure.if_lost().filter_map(|it| self.command(it, self.member));
+            commands.splice(..0, first);
+        }
         commands.splice(..0, self.planned.rejoin.iter().flat_map(|rejoin| rejoin.before.clone()));
         // If the operator deletes the claims, Quorate does not know when that happens. So run the
         // final safety checks for the deletion before all other commands.
@@ -400,9 +408,10 @@ impl Procedure<'_> {
             return step.with(self.command(line, self.member));
         }
 
-        let Some(set) = pod.template.owner.as_ref().filter(|_| !self.planned.new_volumes) else {
+        if self.planned.new_volumes {
             return Step::manual(step.text);
-        };
+        }
+        let Some(set) = &pod.template.owner else { return Step::manual(step.text) };
         let members = self.group.pods.members.values();
         let replicas =
             members.filter(|other| other.pod.template.owner == pod.template.owner).count();
@@ -481,13 +490,16 @@ impl Procedure<'_> {
     fn caution(&self) -> Option<String> {
         let Replacement { caution, caution_for_first, .. } = self.replacement()?;
         let is_first = ordinal(&self.member.pod.key.name) == Some(0);
-        let texts = caution.iter().chain(caution_for_first.iter().filter(|_| is_first));
-        Some(Vec::from_iter(texts.cloned()).join(". ")).filter(|text| !text.is_empty())
+        let mut texts = Vec::from_iter(caution.iter().cloned());
+        if is_first {
+            texts.extend(caution_for_first.iter().cloned());
+        }
+        Some(texts.join(". ")).filter(|text| !text.is_empty())
     }
 
     fn replacement(&self) -> Option<&Replacement> {
         let fields = self.group.definition.remedy.of(&self.member.pod.labels);
-        fields.replace.as_ref().filter(|_| self.planned.new_volumes)
+        if self.planned.new_volumes { fields.replace.as_ref() } else { None }
     }
 }
 

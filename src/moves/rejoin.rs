@@ -195,12 +195,11 @@ impl JoinTemplate {
             self.wait_for_all("readyReplicas"),
         ];
         let text = format!("give StatefulSet {} its old settings again", self.set.name);
-        Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text)
-            .with([
-                self.wait_for_all("readyReplicas"),
-                self.patch(&annotations, &variable, strategy),
-            ])
-            .with(restarted.into_iter().filter(|_| strategy.is_some()))
+        let step = Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text).with([
+            self.wait_for_all("readyReplicas"),
+            self.patch(&annotations, &variable, strategy),
+        ]);
+        if strategy.is_some() { step.with(restarted) } else { step }
     }
 
     fn wait_for_all(&self, field: &str) -> Command {

@@ -157,7 +157,9 @@ impl<'a> Search<'a> {
 
         loop {
             let next = match plan.pop() {
-                Some(step) => self.settle(&step, &mut plan).map(|found| (step.member, found)),
+                Some(step) => {
+                    self.move_for_step(&step, &mut plan).map(|found| (step.member, found))
+                }
                 None if is_large => self.first_helpful(&groups, outlook, &mut tried),
                 None => None,
             };
@@ -259,7 +261,11 @@ impl<'a> Search<'a> {
     /// land, or None if the member cannot be moved there. That node may differ from the planned one
     /// if it is equally good. `rest`, the remainder of the plan, is then planned anew. If that
     /// would change its length, the member is steered to the planned node instead.
-    fn settle(&mut self, step: &Choice, rest: &mut Vec<Choice>) -> Option<(Move, NodeIndex)> {
+    fn move_for_step(
+        &mut self,
+        step: &Choice,
+        rest: &mut Vec<Choice>,
+    ) -> Option<(Move, NodeIndex)> {
         let choices = self.choices(&step.member, step.new_volumes);
         let planned = choices.iter().find(|choice| choice.nodes.contains(step.first))?;
         let mut equal = NodeSet::default();
@@ -329,7 +335,8 @@ impl<'a> Search<'a> {
         for member in self.crowded(&self.standings(&view)) {
             let Candidate { pod, node, is_primary, rack } = &member;
             // A member with a hostPath may leave only if it gets new volumes.
-            let renewed = || self.members.restrictions(pod, true).filter(|_| pod.has_claims());
+            let renewed =
+                || if pod.has_claims() { self.members.restrictions(pod, true) } else { None };
             let Some(restrictions) = self.members.restrictions(pod, false).or_else(renewed) else {
                 continue;
             };

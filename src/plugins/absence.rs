@@ -61,7 +61,7 @@ impl Outage {
             .filter_map(|node| Some((Absence::of(table.info(node))?, table.name(node), node)))
             .min()?;
 
-        let zone = down_zone(view, node).filter(|_| absence == Absence::Down);
+        let zone = if absence == Absence::Down { down_zone(view, node) } else { None };
         Some(Self { absence, node: name.clone(), zone })
     }
 
@@ -101,5 +101,5 @@ pub(crate) fn down_zone(view: &View<'_>, node: NodeIndex) -> Option<Str> {
     let zones = view.topology(&ZONE.into());
     let zone = zones.domain(node)?;
     let is_down = zones.nodes(zone).iter().all(|node| view.nodes().info(*node).is_not_ready());
-    zones.value(zone).filter(|_| is_down).cloned()
+    if is_down { zones.value(zone).cloned() } else { None }
 }

@@ -129,11 +129,8 @@ impl<'a> Growth<'a> {
     /// Returns the record of the pod's wait for a safer place, but only if the snapshot shows no
     /// autoscaler. That record is then the only information about what an autoscaler can add.
     fn stored_wait(&self) -> Option<&WaitRecord> {
-        self.pod
-            .template
-            .wait
-            .as_deref()
-            .filter(|_| !self.view.snapshot().node_pools.has_autoscaler())
+        let wait = self.pod.template.wait.as_deref()?;
+        if self.view.snapshot().node_pools.has_autoscaler() { None } else { Some(wait) }
     }
 
     fn has_karpenter_in(&self, zone: &Str) -> bool {

@@ -116,7 +116,7 @@ impl NewNode<'_> {
             return allows(Some(self.zone));
         }
         if own.count() == 0 && !(self.pool.is_of_karpenter && is_well_known(key)) {
-            return allows(self.model.get(key).filter(|_| !self.pool.is_of_karpenter));
+            return allows(if self.pool.is_of_karpenter { None } else { self.model.get(key) });
         }
 
         // The result of a rule changes only at or next to a value that the rule names, so it is

@@ -317,14 +317,12 @@ impl Feed {
     }
 
     fn state(&self) -> Told {
+        let is_listing_pods = self.kind == Some(Kind::Pod) && self.watch.is_listing();
         Told {
             synced: self.watch.is_synced(),
             caught_up: self.newest == Newest::Known && self.watch.has_reached(),
             // Part of a list can show a hold, but not the pod that has taken its room before.
-            heard: self
-                .watch
-                .heard()
-                .filter(|_| self.kind != Some(Kind::Pod) || !self.watch.is_listing()),
+            heard: if is_listing_pods { None } else { self.watch.heard() },
         }
     }
 

@@ -168,11 +168,11 @@ pub(crate) fn sharers_of_disks<'v>(
 
 /// A new volume of the pod would follow it. If the old one is lost, any place is better than none.
 pub(super) fn gets_no_clone(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocker> {
-    match view.snapshot().source_of_new_volume(pod).filter(|_| !is_lost(view, pod)) {
-        Some(source) => {
+    match view.snapshot().source_of_new_volume(pod) {
+        Some(source) if !is_lost(view, pod) => {
             Err(Blocker::Cloned { pod: pod.key.name.clone(), original: source.to_string() })
         }
-        None => Ok(()),
+        _ => Ok(()),
     }
 }
 

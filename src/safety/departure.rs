@@ -84,9 +84,8 @@ impl Departure<'_> {
                 gets_no_clone(view, pod)?;
                 can_take_data(view, pod)?;
                 admission::of_new_claims(view, pod).map_err(refused)?;
+                groups.iter().try_for_each(|group| data_is_spare(view, group, pod, away))?;
             }
-            let mut losing = groups.iter().filter(|_| new_volumes);
-            losing.try_for_each(|group| data_is_spare(view, group, pod, away))?;
             Ok(match new_volumes && !has_node {
                 true => vec![Restriction::NewVolume],
                 false => restrictions(view, domains, pod, &groups, new_volumes),
@@ -111,12 +110,11 @@ impl Departure<'_> {
         let name = || pod.key.name.clone();
 
         let databases: BTreeSet<&Str> = groups.iter().map(|group| &group.key.cluster).collect();
-        for database in databases.into_iter().filter(|_| !planted(Bug::MoveWhileDown)) {
-            all_members_work(
-                view,
-                &database_of(view, domains, &pod.key.namespace, database),
-                away,
-            )?;
+        if !planted(Bug::MoveWhileDown) {
+            for database in databases {
+                let database = database_of(view, domains, &pod.key.namespace, database);
+                all_members_work(view, &database, away)?;
+            }
         }
         groups.iter().try_for_each(|group| serves_without(group, pod, away))?;
 

@@ -111,6 +111,9 @@ impl<'d> Crowding<'d> {
 /// even share. Fewer zones stop a database with 4-1-1 members than one with 2-2-2, but one zone
 /// then has all copies of some data.
 pub(crate) fn piles_up(before: &GroupStanding<'_>, after: &GroupStanding<'_>) -> bool {
+    if !before.is_tolerant() {
+        return false;
+    }
     let tolerance = before.units.tolerance;
     let crowds = |level: &LevelStanding| {
         let sizes = level.members.iter().map(|there| there.members);
@@ -119,8 +122,7 @@ pub(crate) fn piles_up(before: &GroupStanding<'_>, after: &GroupStanding<'_>) ->
         sizes
     };
 
-    let mut levels = before.levels.iter().zip(&after.levels).filter(|_| before.is_tolerant());
-    levels.any(|(old, new)| {
+    before.levels.iter().zip(&after.levels).any(|(old, new)| {
         let share = after.units.size.div_ceil(new.domains.max(1)).max(tolerance);
         let mut large = new.members.iter().filter(|there| there.members > share);
         crowds(new) > crowds(old)

@@ -74,8 +74,10 @@ impl Grant {
             {
                 return Err(Blocker::VolumeDeleted(volume.name.clone()));
             }
-            let hosts = absence_guards(view, claim).into_iter().filter(|_| is_lost);
-            guards.extend(hosts.map(|guard| (guard.to_string(), guard)));
+            if is_lost {
+                let hosts = absence_guards(view, claim).into_iter();
+                guards.extend(hosts.map(|guard| (guard.to_string(), guard)));
+            }
         }
         has_successor(view, pod)?;
 
@@ -143,7 +145,10 @@ impl OwnClaim {
             Some(volume) if !volume.is_for(claim) => {
                 return Err(Blocker::ForeignVolume { claim: name, volume: volume.name.clone() });
             }
-            Some(volume) if let Some(tool) = gitops.filter(|_| !volume.is_retained) => {
+            Some(volume)
+                if !volume.is_retained
+                    && let Some(tool) = gitops =>
+            {
                 let object = format!("PersistentVolume {}", volume.name);
                 return Err(Blocker::Reverted { tool, object });
             }

@@ -114,7 +114,7 @@ impl Ledger {
         // The API server checks budgets after the guard. If each retry of a pod that its budget
         // blocks renewed the reservation, the other members could never be evicted.
         let was_allowed = self.reserved.get(namespace).is_some_and(|pods| pods.contains_key(uid));
-        if let Some(budget) = budget.filter(|_| was_allowed) {
+        if was_allowed && let Some(budget) = budget {
             let reason = format!("PodDisruptionBudget {budget} does not allow this eviction");
             return Outcome::Ruled(Ruling::Refuse(reason));
         }

@@ -51,7 +51,7 @@ pub(crate) fn host_without_label<'a>(view: &View<'a>, pod: &PodInfo) -> Option<&
     let volumes = view.volumes().shown();
     volumes.claims_of(pod).flatten().find_map(|claim| {
         let is_unreached = view.nodes_reaching(volumes.volume(&claim.volume)?).is_empty();
-        existing_host(view, claim).filter(|_| is_unreached)
+        if is_unreached { existing_host(view, claim) } else { None }
     })
 }
 
@@ -71,6 +71,6 @@ fn hosts_of(view: &View<'_>, claim: &ClaimInfo) -> BTreeSet<Str> {
     let label = volume.and_then(|volume| volume.affinity.as_ref()?.demanded_label());
     let Some((key, values)) = label else { return BTreeSet::new() };
     // An id is no name, so only the node for which the volume was created tells.
-    let selected = claim.selected_node.iter().filter(|_| key.ends_with("nodeid"));
+    let selected = if key.ends_with("nodeid") { claim.selected_node.as_ref() } else { None };
     values.iter().chain(selected).cloned().collect()
 }

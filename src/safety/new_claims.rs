@@ -28,7 +28,7 @@ pub(crate) fn can_take_data(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocke
         if gets < has {
             let owners = view.snapshot().groups().owners(pod);
             let operator = owners.iter().any(|owner| owner.is_custom());
-            let set = pod.stateful_set().filter(|_| !operator).cloned();
+            let set = if operator { None } else { pod.stateful_set().cloned() };
             return Err(Blocker::SmallerClaim { sizes, set });
         }
         if gets > has && !has_room(view, &new, gets) {
@@ -61,7 +61,7 @@ fn why_no_volume(
 ) -> Option<String> {
     let snapshot = view.snapshot();
     let lacks_set = pod.is_of("StatefulSet") && snapshot.rollout_of(pod).is_none();
-    if let Some(set) = pod.stateful_set().filter(|_| lacks_set) {
+    if lacks_set && let Some(set) = pod.stateful_set() {
         return Some(format!("its StatefulSet {set} is not in the input"));
     }
     let source = new.source.as_ref().filter(|source| {

@@ -21,7 +21,10 @@ const SEARCH_PAUSE: Duration = Duration::from_secs(1);
 impl Scheduler {
     /// Reports delayed pods, and stops waiting for overdue holds. Returns when to call again.
     pub(super) fn attend_to_delays(&mut self, now: Instant) -> Option<Instant> {
-        let due = self.pending.next_search.filter(|_| self.synced && !self.queue.is_empty())?;
+        let due = self.pending.next_search?;
+        if !self.synced || self.queue.is_empty() {
+            return None;
+        }
         if now < due {
             return Some(due);
         }

@@ -182,8 +182,10 @@ impl Evictions {
         calls: &mut OpenCalls,
         now: Instant,
     ) -> Vec<EndedRound> {
-        let victim = self.victims.get_mut(uid).filter(|_| !planted(Bug::EvictTwice));
-        let Some(victim) = victim else { return Vec::new() };
+        let Some(victim) = self.victims.get_mut(uid) else { return Vec::new() };
+        if planted(Bug::EvictTwice) {
+            return Vec::new();
+        }
         if victim.is_deletion_sent && victim.state != RoundState::Leaving {
             victim.report(calls, now);
         }

@@ -242,7 +242,7 @@ impl Scheduler {
             return self.on_terminating(new, now);
         }
         let Some((old, queued)) = old.zip(self.queue.get(&new.uid)) else {
-            let gate = self.gate(new).filter(|_| !planted(Bug::IgnoreGates));
+            let gate = if planted(Bug::IgnoreGates) { None } else { self.gate(new) };
             self.queue.add(new.clone(), gate.as_ref().map(|(plugin, _)| plugin.clone()), now);
             self.pending.start_clock(&new.uid, now);
             return self.note_gate(new, gate, now);
@@ -301,8 +301,9 @@ impl Scheduler {
 
     /// Moves a pod into or out of the phase `Gated`, to match its state in the queue.
     fn note_gate(&mut self, pod: &PodInfo, gate: Option<(Str, Status)>, now: Instant) {
-        let is_gated = || self.queue.get(&pod.uid).is_some_and(QueuedPod::is_gated);
-        if let Some((plugin, status)) = gate.filter(|_| is_gated()) {
+        if let Some((plugin, status)) = gate
+            && self.queue.get(&pod.uid).is_some_and(QueuedPod::is_gated)
+        {
             self.note_refusal(pod, &plugin, &status.message());
             self.enter(&pod.uid, Phase::Gated, now);
         } else if matches!(self.pending.phase(&pod.uid), Some(Phase::Gated)) {
@@ -323,7 +324,9 @@ impl Scheduler {
         let ours = self.binder.land(pod, now);
         let waited = self.end_pending(&pod.uid, now);
         self.review_waits_beside(pod);
-        if let Some(queued) = waited.filter(|_| ours.is_some()) {
+        if ours.is_some()
+            && let Some(queued) = waited
+        {
             metrics::pod_scheduled(queued.attempts, now.since(queued.first_seen));
         }
         if assumed.is_some_and(|node| *node != pod.node_name) {

@@ -314,7 +314,8 @@ impl Scheduler {
         self.end_nominations(now);
         self.expire_storage_estimates(now);
         self.rivals.forget_old_bindings(now);
-        self.count_bookings(now).filter(|_| !self.queue.is_empty())
+        let due = self.count_bookings(now)?;
+        if self.queue.is_empty() { None } else { Some(due) }
     }
 
     /// Schedules pods from the queue, but only once every kind has been listed (`synced`): a node
@@ -451,11 +452,11 @@ impl Scheduler {
     }
 
     fn next_wake(&self, now: Instant, load: &Load) -> Option<Instant> {
-        let next_room = self.binder.next_room(load, now).filter(|_| self.synced);
+        let next_room = if self.synced { self.binder.next_room(load, now) } else { None };
         let queue = next_room.and_then(|room| Some(self.queue.next_wake(now)?.max(room)));
         let waits = self.queue.lengths().unschedulable > 0;
-        let estimates = self.estimates_end.filter(|_| waits);
-        let next_nomination = self.nominations.next_due().filter(|_| waits);
+        let estimates = if waits { self.estimates_end } else { None };
+        let next_nomination = if waits { self.nominations.next_due() } else { None };
         let binding = self.binder.next_wake(load, now);
         let eviction = self.evictions.next_due();
         [binding, queue, next_nomination, estimates, eviction].into_iter().flatten().min()

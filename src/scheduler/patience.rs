@@ -128,7 +128,8 @@ impl Scheduler {
             refusal,
             first_seen: self.time_of(self.queue.get(&pod.uid)?.first_seen),
         };
-        question.decide(node).filter(|_| !planted(Bug::NeverWait))
+        let delay = question.decide(node)?;
+        if planted(Bug::NeverWait) { None } else { Some(delay) }
     }
 
     /// Warns at a member's first attempt if its policy requires spreading over a kind of failure

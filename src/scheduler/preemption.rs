@@ -206,7 +206,9 @@ impl Scheduler {
                 let calls = &mut self.binder.calls;
                 calls.record(pod, "Warning", "PreemptionStopped", "Preempting", &stop.message, now);
             }
-            if let Some(found) = help.found.filter(|_| stop.probes) {
+            if stop.probes
+                && let Some(found) = help.found
+            {
                 let node = self.cache.snapshot.nodes().name(found.node).clone();
                 self.hold_for_preemption(pod, &node, now);
             }

@@ -132,7 +132,7 @@ impl Reasoning {
         scored: &Scored<'_>,
     ) -> Reasons {
         let place = scored.nodes.iter().position(|other| *other == node);
-        let place = place.filter(|_| !scored.totals.is_empty());
+        let place = if scored.totals.is_empty() { None } else { place };
         let extenders = view.extender_answer(pod).is_some();
         let columns = scored.columns.iter();
         let scores = place.map(|place| {
@@ -191,8 +191,10 @@ fn group(
 ) -> GroupReasons {
     let key = &membership.key;
     let mut reasons = GroupReasons { group: key.to_string(), rack: None, levels: Vec::new() };
-    let standing = GroupStanding::in_state(placed, domains, key, State::Placement)
-        .filter(|_| membership.voter);
+    if !membership.voter {
+        return reasons;
+    }
+    let standing = GroupStanding::in_state(placed, domains, key, State::Placement);
     let Some(standing) = standing else { return reasons };
     if standing.units.kind == UnitKind::Racks {
         reasons.rack = membership.rack.clone();

@@ -49,9 +49,10 @@ impl Specs {
         let is_known = is_ours || api::is_default_scheduler(&pod.spec.scheduler_name);
         let owner = pod.metadata.controller().filter(|owner| is_ours || replicates(&owner.kind));
         let is_placed = !pod.spec.node_name.is_empty() && !pod.is_terminal();
-        let Some(owner) = owner.filter(|_| is_known && is_placed && pod.excess.is_none()) else {
+        let Some(owner) = owner else { return self.remove(uid) };
+        if !is_known || !is_placed || pod.excess.is_some() {
             return self.remove(uid);
-        };
+        }
 
         let PodInfo { spec, template, .. } = PodInfo::new(&without_random_names(pod));
         let spec = Spec { spec, template };

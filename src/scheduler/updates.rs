@@ -37,7 +37,7 @@ impl Scheduler {
         }
         let ended = self.evictions.on_reply(&reply, &mut self.binder.calls, now);
         self.end_rounds(ended, now);
-        let pod = self.cache.pod(uid).filter(|_| has_pod).map(AsRef::as_ref);
+        let pod = if has_pod { self.cache.pod(uid).map(AsRef::as_ref) } else { None };
         let update = self.binder.on_reply(&call, &reply, pod, &self.cache, now);
         self.apply(update, now);
     }
@@ -97,7 +97,9 @@ impl Scheduler {
         // differ from the binding's node, and the watch may not show the nomination yet.
         let pod = self.cache.pod(uid).cloned();
         let pod = pod.filter(|pod| binding.is_nominated || !pod.nominated_node.is_empty());
-        if let Some(pod) = pod.filter(|_| !matches!(requeue, Requeue::AtOnce | Requeue::No)) {
+        if let Some(pod) = pod
+            && !matches!(requeue, Requeue::AtOnce | Requeue::No)
+        {
             self.take_back_nomination(&pod, &binding.node, now);
         }
         match requeue {

@@ -34,7 +34,8 @@ impl Allowance {
         let placed = snapshot.selected(&metadata.namespace, selector);
         let counted = count(placed.iter().filter(|pod| Self::is_healthy(pod)));
         let is_frozen = status.failure().is_some() || budget.is_stale();
-        let reported = |value: Option<u32>| value.filter(|_| is_frozen || budget.has_status());
+        let uses_status = is_frozen || budget.has_status();
+        let reported = |value: Option<u32>| if uses_status { value } else { None };
 
         let expected = reported(status.expected_pods).unwrap_or_else(|| {
             let waiting = snapshot

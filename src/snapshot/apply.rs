@@ -129,7 +129,7 @@ impl Snapshot {
             return self.place(pod, &node);
         }
         self.set_waiting(&pod);
-        let held = held.filter(|_| pod.is_hold());
+        let held = if pod.is_hold() { held } else { None };
         if let Some(held) = held.as_ref().filter(|held| held.purpose.awaits_controller()) {
             self.old_nodes.insert(held.member.clone(), held.node.clone());
         }
@@ -154,7 +154,9 @@ impl Snapshot {
         match change {
             Change::Upsert(node) => {
                 let mut new = NodeInfo::new(&node);
-                if let Some(old) = self.node(&new.name).filter(|_| planted(Bug::IgnoreRelabel)) {
+                if planted(Bug::IgnoreRelabel)
+                    && let Some(old) = self.node(&new.name)
+                {
                     new.labels = old.labels.clone();
                 }
                 self.node_times.insert(new.name.clone(), NodeTimes::of(&node));

@@ -27,7 +27,9 @@ pub(super) struct Settings {
     pub counting: Option<Counting>,
     pub election: Option<Election>,
     pub apart_by: Option<Str>,
-    /// A number for the zone that each StatefulSet states for itself, whatever its nodes are.
+    /// The zone that each StatefulSet is configured to report to the database, by the name of the
+    /// set. For example, an Elasticsearch node set can have `zone: a` in its settings, although its
+    /// pods may run in any zone. Zone names are replaced by numbers: equal names, equal numbers.
     pub fixed_zones: BTreeMap<Str, u64>,
     pub facts: Vec<Fact>,
     /// A note for reports on how the database replicates its data, based on the custom resource. It
@@ -55,7 +57,10 @@ impl Settings {
             self.counting = Some(Counting::Standbys { count, is_strict: strict.is_some() });
             self.facts.push(Fact::read("only a synchronous standby can be promoted", mode));
             self.facts.extend(strict.map(|path| Fact::read("writes wait for that standby", path)));
-        } else if let Some((count, path)) = number.filter(|_| fields.mode.is_none() && !goes_on) {
+        } else if fields.mode.is_none()
+            && !goes_on
+            && let Some((count, path)) = number
+        {
             self.counting = Some(Counting::AtLeast(count.saturating_add(1)));
             self.facts.push(Fact::read(format!("a write waits for {count} of the replicas"), path));
         }
@@ -76,12 +81,12 @@ impl Settings {
     fn add_reading(&mut self, reading: Reading<'_>, base: &Definition) {
         const SOURCE: &str = "the custom resource";
         let is_open = !base.is_rule_of_policy;
-        self.doubt = reading.doubt(&base.part).filter(|_| is_open).map(Str::from);
+        self.doubt = if is_open { reading.doubt(&base.part).map(Str::from) } else { None };
         self.is_partial = is_open && reading.is_partial();
         if !matches!(base.rule, Rule::Copies { .. }) {
             return;
         }
-        if let Some((factor, needed)) = reading.copies(&base.part).filter(|_| is_open) {
+        if is_open && let Some((factor, needed)) = reading.copies(&base.part) {
             self.rule = Some(Rule::Copies { factor, needed });
             let fact = Fact::read(format!("it needs {needed} of {factor} copies or votes"), SOURCE);
             self.copies = Some(fact.clone());

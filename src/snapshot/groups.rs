@@ -354,7 +354,8 @@ impl Groups {
 
     /// The labels in the template of the StatefulSet that controls a pod.
     pub(crate) fn labels_in_template(&self, pod: &PodInfo) -> Option<&Labels> {
-        self.set_of_pod(&pod.key).filter(|_| pod.is_of("StatefulSet")).map(|(set, _)| &set.labels)
+        let (set, _) = self.set_of_pod(&pod.key)?;
+        if pod.is_of("StatefulSet") { Some(&set.labels) } else { None }
     }
 
     /// The claims with which a StatefulSet would create a pod of this name.

@@ -162,7 +162,10 @@ fn gce_handle(labels: &Labels, disk: &str) -> Option<Str> {
         zones => {
             let regions: Option<BTreeSet<&str>> = zones.iter().map(|zone| region(zone)).collect();
             let regions = regions?;
-            let only = regions.first().filter(|_| regions.len() == 1)?;
+            if regions.len() != 1 {
+                return None;
+            }
+            let only = regions.first()?;
             Some(format!("projects/{UNSPECIFIED}/regions/{only}/disks/{disk}").into())
         }
     }

@@ -118,7 +118,7 @@ impl<'a> View<'a> {
         let mut places = Places::new();
         let mut add = |claim: &ClaimInfo, member: ClaimedMember| {
             let is_there = known.contains(&member.name) || mounted.contains(&claim.key.name);
-            if let Some(node) = self.place_of(claim).filter(|_| !is_there) {
+            if !is_there && let Some(node) = self.place_of(claim) {
                 places.entry(member.name.clone()).or_insert((node, member));
             }
         };
@@ -156,7 +156,10 @@ impl<'a> View<'a> {
         // If the nodes of all zones reach the volume, it says nothing about the zone of its member.
         let is_everywhere =
             || nodes.present().is_subset(&reaching) && self.topology(&ZONE.into()).len() > 1;
-        let any = || reaching.iter().next().filter(|_| !is_everywhere());
+        let any = || {
+            let first = reaching.iter().next()?;
+            if is_everywhere() { None } else { Some(first) }
+        };
         selected.filter(|node| reaching.contains(*node)).or_else(any)
     }
 

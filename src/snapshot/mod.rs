@@ -420,7 +420,7 @@ impl Snapshot {
 
     /// Notes that a pod is bound, so the decisions about its claims have been carried out.
     pub fn settle_claims(&mut self, uid: &str) {
-        self.volumes.settle(uid);
+        self.volumes.drop_decisions(uid);
     }
 
     /// A view of the cluster as it is.

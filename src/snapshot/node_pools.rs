@@ -72,7 +72,7 @@ impl NodePools {
     /// information itself, which is more exact.
     pub(crate) fn status_beside(&self, pools: &[(&Str, &NodePool)]) -> Option<Scaling> {
         let is_told = pools.iter().any(|(_, pool)| !pool.is_of_karpenter && pool.scaling.is_some());
-        self.status.as_ref().filter(|_| !is_told).map(|(_, scaling)| *scaling)
+        if is_told { None } else { self.status.as_ref().map(|(_, scaling)| *scaling) }
     }
 
     /// Whether any object shows that an autoscaler runs in the cluster: Cluster Autoscaler or

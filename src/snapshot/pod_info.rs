@@ -177,7 +177,7 @@ impl PodInfo {
     }
 
     pub(crate) fn creation_time(&self) -> Option<jiff::Timestamp> {
-        jiff::Timestamp::from_second(self.created.into()).ok().filter(|_| self.created > 0)
+        if self.created > 0 { jiff::Timestamp::from_second(self.created.into()).ok() } else { None }
     }
 
     /// Whether the pod, which must have a node, has not been ready since it started.
@@ -192,7 +192,10 @@ impl PodInfo {
 
     /// Returns when the kubelet accepted the pod (`status.startTime`), if it has.
     pub(crate) fn start_time(&self) -> Option<jiff::Timestamp> {
-        jiff::Timestamp::from_second(self.started.into()).ok().filter(|_| self.started < u32::MAX)
+        if self.started == u32::MAX {
+            return None;
+        }
+        jiff::Timestamp::from_second(self.started.into()).ok()
     }
 
     /// Returns the names of the pod's claims, without those of ephemeral volumes.
@@ -224,7 +227,10 @@ impl PodInfo {
     /// Returns the name of the pod's Deployment, which is that of its ReplicaSet without the hash.
     /// Returns None if the pod belongs to no Deployment.
     pub(crate) fn deployment(&self) -> Option<&str> {
-        let set = self.template.owner.as_ref().filter(|_| self.is_of("ReplicaSet"))?;
+        if !self.is_of("ReplicaSet") {
+            return None;
+        }
+        let set = self.template.owner.as_ref()?;
         let hash = self.labels.get("pod-template-hash")?;
         set.name.strip_suffix(&**hash)?.strip_suffix('-')
     }

@@ -147,8 +147,10 @@ impl Snapshot {
     fn pod_from_template(&self, old: &Pod) -> Option<Pod> {
         let name = &old.metadata.name;
         let rollout = self.rollouts.get(&set_of(old)?)?;
-        let applies = *rollout.revision_of(name) == rollout.update_revision;
-        pod_of_set(rollout.set.as_deref().filter(|_| applies)?, ordinal(name)?.into())
+        if *rollout.revision_of(name) != rollout.update_revision {
+            return None;
+        }
+        pod_of_set(rollout.set.as_deref()?, ordinal(name)?.into())
     }
 
     /// Whether the pod's StatefulSet would create it again from a newer template.

@@ -52,7 +52,7 @@ impl NamespaceScope {
     /// Returns the namespace of a scope that can only ever contain that one namespace.
     pub(super) fn only_namespace(&self) -> Option<&Str> {
         let alone = self.names.len() == 1 && self.selector.is_nothing();
-        self.names.first().filter(|_| alone)
+        if alone { self.names.first() } else { None }
     }
 
     /// Whether the scope contains a namespace. A namespace that is not in `known` matches only if

@@ -117,7 +117,7 @@ impl Room {
                 (Some((obstacle, time)), _) => {
                     // A new member can share a host for now, and `helm install` waits for it.
                     let is_spare = safer.spare_hosts.contains(node) && is_new_to(node, pod, view);
-                    let time = time.filter(|_| !is_spare);
+                    let time = if is_spare { None } else { time };
                     room.add(obstacle, node, time.map(|time| later(time, LONG_WAIT)));
                 }
                 (None, _) => open.insert(node),
@@ -346,9 +346,10 @@ fn closure(
     let taints = || info.taints.iter().filter(|taint| closes(taint));
     let tainted = taints().filter_map(|taint| times.taints.get(&taint.key)).min().copied();
     let is_new = snapshot.is_new_node(&info.name);
+    let created_if_new = if is_new { times.created } else { None };
 
     if info.is_not_ready() {
-        Some((Obstacle::Down, times.unready.or(tainted).or(times.created.filter(|_| is_new))))
+        Some((Obstacle::Down, times.unready.or(tainted).or(created_if_new)))
     } else if info.is_cordoned() {
         Some((Obstacle::Cordoned, times.taints.get(CORDONED).copied()))
     } else if view.cordons().contains(node) {
@@ -356,7 +357,7 @@ fn closure(
     } else if taints().any(Taint::is_starting) || (is_new && !drivers.are_ready_on(info)) {
         Some((Obstacle::Starting, times.created))
     } else {
-        taints().next().map(|_| (Obstacle::Tainted, tainted.or(times.created.filter(|_| is_new))))
+        taints().next().map(|_| (Obstacle::Tainted, tainted.or(created_if_new)))
     }
 }
 

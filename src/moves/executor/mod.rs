@@ -246,8 +246,11 @@ impl Executor {
                 Err(reason) => self.cancel(&reason, now),
             },
         }
+        if !self.phase().is_active() {
+            return None;
+        }
         let times = [due, self.leases.due()].into_iter().flatten().filter(|at| *at > now);
-        times.chain([self.deadline()]).min().filter(|_| self.phase().is_active())
+        times.chain([self.deadline()]).min()
     }
 
     pub(crate) fn on_answer(&mut self, call: &Call, answer: CallResult, now: Instant) {
@@ -306,7 +309,7 @@ impl Executor {
         let spec = &self.object.spec;
         let snapshot = seen.view.snapshot();
         let is_pending = self.object.only_makes_room();
-        if let Some(node) = snapshot.node_of(&spec.pod_uid).filter(|_| is_pending) {
+        if is_pending && let Some(node) = snapshot.node_of(&spec.pod_uid) {
             let node = snapshot.nodes().name(node);
             if *node != spec.to {
                 return Err(format!("the member has gone to node {node}"));

@@ -47,7 +47,7 @@ pub(super) fn next_containers(
             let mut next = |side: fn(&Bounds) -> Option<i64>| {
                 let [own, default] = [&*bounds, &defaults[index]].map(side);
                 has_a_default |= own.is_some() && own == default;
-                let kept = own.filter(|_| keeps_old);
+                let kept = if keeps_old { own } else { None };
                 match written.map(|written| side(&written.bounds[index])) {
                     None => own.or(default),
                     Some(None) => default.or(kept),

@@ -129,7 +129,7 @@ pub(super) fn of_new_claims(view: &View<'_>, pod: &PodInfo) -> Result<(), Refusa
 fn untried_rule(view: &View<'_>, pod: &PodInfo) -> Option<Doubt> {
     let rules = Some(&view.snapshot().admission).filter(|rules| !rules.has_dry_run)?;
     let labels = view.namespace_labels(&pod.key.namespace);
-    let passed = pod.creation_time().filter(|_| !view.snapshot().may_change_template(pod));
+    let passed = if view.snapshot().may_change_template(pod) { None } else { pod.creation_time() };
     let times = rules.enforced_since(&pod.key.namespace).zip(passed);
     if labels.get(ENFORCE).is_some_and(|level| level != "privileged")
         && times.is_none_or(|(since, passed)| passed <= since)

@@ -72,7 +72,7 @@ impl OpenCalls {
             Op::Write { write } => Some(write.clone()),
             _ => None,
         };
-        let origins = Origin::of(pod).filter(|_| counts).collect();
+        let origins = if counts { Origin::of(pod).collect() } else { Vec::new() };
         let id = self.emit(op, answer_within, now);
         self.open.insert(id, OpenCall { pod: pod.uid.clone(), write, origins, sent: now });
         id

@@ -309,7 +309,7 @@ impl Binder {
             // timer, because the next response wakes the scheduler.
             BindingState::Reserved | BindingState::Waiting { then: Again::Post, .. } => {
                 let has_room = load.full_of(&binding.pod).is_none();
-                Some(binding.post_due()?.max(next_room.filter(|_| has_room)?))
+                if has_room { Some(binding.post_due()?.max(next_room?)) } else { None }
             }
             BindingState::Preparing { .. } if !binding.writes.is_empty() => None,
             BindingState::Waiting { until, .. } | BindingState::Preparing { until } => Some(until),

@@ -61,7 +61,7 @@ impl OpenCalls {
         now: Instant,
     ) {
         // Omit `wait` if the annotations are near the size limit: it could get the patch refused.
-        let wait = wait.filter(|_| pod.annotation_bytes <= OTHER_ANNOTATIONS_MAX);
+        let wait = if pod.annotation_bytes <= OTHER_ANNOTATIONS_MAX { wait } else { None };
         let is_new_wait = wait.is_some() && wait != pod.template.wait.as_deref();
         let message = cut(message);
         self.warn(pod, "FailedScheduling", message, now);

@@ -96,7 +96,8 @@ impl Scheduler {
             || info.is_not_ready()
             || info.is_cordoned();
         // A new leader has the hold's own pod as its model, and must not start the time again.
-        let adopted = hold.model.creation_time().filter(|_| hold.model.uid != queued.pod.uid);
+        let adopted =
+            if hold.model.uid == queued.pod.uid { None } else { hold.model.creation_time() };
         let stored_end = adopted.map(|created| self.instant_of(later(created, LONG_WAIT)));
         (!is_over).then(|| stored_end.unwrap_or(hold.changed.plus(LONG_WAIT)))
     }

@@ -159,7 +159,7 @@ impl Hold {
             return if self.is_crowded_out { Barrier::Unneeded } else { Barrier::Full };
         }
         let is_due = self.next_look(changes).is_some_and(|due| due <= now);
-        if let Some(look) = self.look.as_ref().filter(|_| !is_due) {
+        if !is_due && let Some(look) = &self.look {
             return look.barrier.clone();
         }
 

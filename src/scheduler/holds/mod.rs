@@ -170,7 +170,7 @@ impl Scheduler {
         settings.placeholders.iter().for_each(|it| self.keeper.add_namespace(&it.namespace));
         self.keeper.add_namespace(&settings.namespace);
         // No hold pods are needed if Quorate is `default-scheduler`: kube-scheduler does not run.
-        self.holds.settings = Some(settings).filter(|_| !self.serves_default_scheduler());
+        self.holds.settings = if self.serves_default_scheduler() { None } else { Some(settings) };
     }
 
     /// The settings for holds, or None if hold pods are disabled.

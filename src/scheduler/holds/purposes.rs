@@ -213,7 +213,10 @@ impl Scheduler {
                 None if queued.is_gated() => true,
                 None => hold.is_counted() && !is_refused() && !framework.fits(heir, &view, node),
             };
-        Some(queued.first_seen.max(hold.vacant_since?).plus(TAKEN_WITHIN)).filter(|_| is_unusable)
+        if !is_unusable {
+            return None;
+        }
+        Some(queued.first_seen.max(hold.vacant_since?).plus(TAKEN_WITHIN))
     }
 
     /// Whether another hold in the namespace also awaits a new pod, and its old pod was created
@@ -263,10 +266,10 @@ impl Scheduler {
             return None;
         }
 
-        match groups.is_wanted_by_set(&pod.key).filter(|_| may_be_of_set(pod)) {
-            Some(is_wanted) => is_wanted.then_some(RESTART_MAX),
-            None if is_for_set || pod.is_of("StatefulSet") => None,
-            None => Some(UNCONFIRMED_RESTART_MAX),
+        match groups.is_wanted_by_set(&pod.key) {
+            Some(is_wanted) if may_be_of_set(pod) => is_wanted.then_some(RESTART_MAX),
+            _ if is_for_set || pod.is_of("StatefulSet") => None,
+            _ => Some(UNCONFIRMED_RESTART_MAX),
         }
     }
 }

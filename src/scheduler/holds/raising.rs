@@ -78,8 +78,9 @@ impl Scheduler {
                 let is_new = hold.raise.is_none()
                     && present.is_none_or(|pod| !pod.nominated_node.is_empty());
                 let can_try = is_new || hold.kept_since.is_some() || hold.is_raised();
-                let node = node.filter(|_| can_try && !hold.is_displaced);
-                let is_raised = node.is_some_and(|it| can_raise(member, it, view, &self.rivals));
+                let is_raised = can_try
+                    && !hold.is_displaced
+                    && node.is_some_and(|it| can_raise(member, it, view, &self.rivals));
                 let pause = if hold.is_raised() && !is_raised { LOWERED_FOR } else { LOOK_PAUSE };
                 hold.raise = Some(Raise { is_raised, stands_until: now.plus(pause), changes });
             }

@@ -197,7 +197,7 @@ impl Scheduler {
         let is_outranked = || rivals().iter().any(|it| it.outranks(&binding.pod));
         let starts_now = earlier.is_none() && (!binding.claims.is_empty() || is_outranked());
         let since = hold.kept_since.max(earlier.map(|wait| wait.since));
-        let since = since.filter(|_| !starts_now).unwrap_or(now);
+        let since = if starts_now { now } else { since.unwrap_or(now) };
         let first = Arrivals { since, until: since.plus(self.arrives_within(now)) };
         let mut wait = earlier.filter(|wait| wait.since == since).unwrap_or(first);
         if earlier.is_none() || wait.end() <= now {

@@ -38,7 +38,7 @@ impl Scheduler {
         // Replace only a hold left by a failed binding or preemption: such a hold would end anyway.
         let old = node.as_ref().and_then(|node| self.holds.get(&pod.key, node));
         let is_free = old.is_none_or(|old| old.properties().is_of_one_attempt);
-        if let Some(node) = node.filter(|_| is_free) {
+        if is_free && let Some(node) = node {
             self.keep_room(HeldRoom::for_pending(&pod.key, &node, Purpose::Start), pod, now);
             self.count_holds();
         }

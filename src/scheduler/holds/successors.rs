@@ -46,9 +46,10 @@ impl Scheduler {
     pub(super) fn next_scheduler(&self, pod: &PodInfo) -> NextScheduler {
         let snapshot = &self.cache.snapshot;
         let named = snapshot.groups().scheduler_in_template(&pod.key);
-        let Some(named) = named.filter(|_| may_be_of_set(pod)) else {
+        let Some(named) = named else { return NextScheduler::Unknown };
+        if !may_be_of_set(pod) {
             return NextScheduler::Unknown;
-        };
+        }
         let rollout = snapshot.rollout_of(pod);
         let revisions = pod.labels.get(REVISION).zip(rollout);
         let is_current = revisions.map(|(own, set)| own == set.revision_of(&pod.key.name));

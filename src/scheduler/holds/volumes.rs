@@ -107,8 +107,10 @@ impl Scheduler {
         if now < until { NewVolume::AwaitsMember { until } } else { NewVolume::Absent }
     }
 
-    /// Whether a volume that `pod` has on the held node is new, and not one with which the member
-    /// has run. By the times in the pod's claims and volumes, they are new until `stated_end`.
+    /// Whether `pod` has a new volume on the held node: one that was created for the member, which
+    /// has not run with it yet. The volume of a member that only restarts is not new. `stated_end`
+    /// is when the volumes stop counting as new, judged by the timestamps of the pod's claims and
+    /// volumes. It is None if the pod has no volumes, or may have run before.
     fn counts_volume_as_new(
         &self,
         hold: &Hold,

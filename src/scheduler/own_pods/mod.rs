@@ -273,7 +273,10 @@ impl Keeper {
         let due = due.max(self.next_renewal);
         let is_busy = self.open.len() >= RENEWS_BELOW_OPEN_CALLS
             || self.open.values().any(|call| call.step == Step::Renew);
-        if let Some(pod) = self.wanted.get_mut(&key).filter(|_| due <= now && !is_busy) {
+        if due <= now
+            && !is_busy
+            && let Some(pod) = self.wanted.get_mut(&key)
+        {
             let op = pod.take(Step::Renew, self.shown.get(&key), now);
             let call = calls.send_for_own_pod(op, now);
             self.open.insert(call, Call::new(&key, Step::Renew, now));

@@ -187,8 +187,10 @@ impl Delivery {
         now: Instant,
     ) -> Instant {
         let snapshot = cluster.view.snapshot();
-        let node = snapshot.node(&self.node).filter(|_| snapshot.is_new_node(&self.node));
-        if node.is_some_and(|node| !Drivers::of(member, cluster.view).are_ready_on(node)) {
+        if let Some(node) = snapshot.node(&self.node)
+            && snapshot.is_new_node(&self.node)
+            && !Drivers::of(member, cluster.view).are_ready_on(node)
+        {
             self.since = now;
         }
         if now.since(self.since) < HELPS_WITHIN {

@@ -130,7 +130,9 @@ impl Scheduler {
     /// Builds a member's new request for a node, keeping the progress of the previous request.
     fn next_ask(&mut self, request: NodeRequest, cause: Cause, now: Instant) -> Option<Box<Ask>> {
         let view = &self.cache.snapshot.view();
-        self.placeholders.as_ref().filter(|_| is_enabled(&request.member, view))?;
+        if self.placeholders.is_none() || !is_enabled(&request.member, view) {
+            return None;
+        }
         let is_urgent = cause == Cause::NoRoom && self.repair.is_none();
         let delay = if is_urgent { SIBLINGS_WITHIN } else { ASKS_AFTER };
         let from = self.queue.get(&request.member.uid)?.first_seen.plus(delay);

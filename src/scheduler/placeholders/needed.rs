@@ -147,8 +147,11 @@ impl<'a> Needed<'a> {
         nodes: &NodeSet,
         beside: &[(&Arc<PodInfo>, NodeIndex)],
     ) -> Option<NodeIndex> {
+        if nodes.is_empty() {
+            return None;
+        }
         let Cluster { view, domains, specs, .. } = self.cluster;
-        let successor = specs.successor(pod).filter(|_| !nodes.is_empty())?;
+        let successor = specs.successor(pod)?;
         let mut moves = self.moves.get(&database_of(pod, view)).cloned().unwrap_or_default();
         beside.iter().for_each(|(other, place)| moves.relocate(other, *place));
         let mut safe = reach(pod, self.cluster);
@@ -181,7 +184,10 @@ impl<'a> Needed<'a> {
             })
         };
         let tried: NodeSet = safe.iter().filter(has_room).take(TRIED_MAX).collect();
-        let framework = self.cluster.framework_of(pod).filter(|_| !tried.is_empty())?;
+        if tried.is_empty() {
+            return None;
+        }
+        let framework = self.cluster.framework_of(pod)?;
         let without = view.with(Overlay::without([pod]));
         framework.filter_among(&successor, &without, &tried).ok()?.feasible.first().copied()
     }

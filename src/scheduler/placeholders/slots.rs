@@ -73,7 +73,7 @@ impl Slots {
         }
         let turn = turn_among(self.shares.values());
         let ends = self.shares.values().filter_map(|share| Some(share.turn_began?.plus(turn)));
-        self.next_change = ends.min().filter(|_| chosen.len() < self.shares.len());
+        self.next_change = if chosen.len() < self.shares.len() { ends.min() } else { None };
         chosen
     }
 }

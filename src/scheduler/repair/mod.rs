@@ -59,7 +59,9 @@ impl Scheduler {
     /// Turns repair on. Call it before the first event.
     #[must_use]
     pub fn with_repair(mut self, settings: RepairSettings) -> Self {
-        if let Some(own) = settings.placeholders.clone().filter(|_| !settings.dry_run) {
+        if !settings.dry_run
+            && let Some(own) = settings.placeholders.clone()
+        {
             self.keeper.add_namespace(&own.namespace);
             self.placeholders = Some(Placeholders::new(own));
         }
@@ -186,7 +188,10 @@ impl Scheduler {
         if is_free && repair.rounds.due().is_some_and(|due| due <= now) {
             // The pods that found no node, and for which preemption is not making room.
             let pending = repair.rounds.pending(|uid| {
-                let pod = self.cache.pod(uid).filter(|_| self.pending.is_refused(uid))?;
+                let pod = self.cache.pod(uid)?;
+                if !self.pending.is_refused(uid) {
+                    return None;
+                }
                 Some(self.cache.nominated_node(pod).is_empty() && !self.evictions.is_running(uid))
             });
             let Turn { context, moves, rounds, calls } = self.turn(now)?;
@@ -198,7 +203,7 @@ impl Scheduler {
         self.advance_moves(now);
 
         let Repair { moves, rounds, .. } = self.repair.as_ref()?;
-        moves.due.into_iter().chain(rounds.due().filter(|_| is_free)).min()
+        if is_free { moves.due.into_iter().chain(rounds.due()).min() } else { moves.due }
     }
 
     /// Advances the moves in progress, and ends the holds of those that are over.

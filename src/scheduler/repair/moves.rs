@@ -146,7 +146,10 @@ impl Moves {
         let beside = proposed.iter().filter(|old| old.metadata.namespace == *namespace).count();
         let has_room = proposed.len() < PROPOSED_MAX && beside < PROPOSED_IN_NAMESPACE_MAX;
         let is_new = !proposed.into_iter().any(is_same);
-        new.filter(|_| has_room && is_new).map(|new| Record { need: Some(need.clone()), ..new })
+        if !has_room || !is_new {
+            return None;
+        }
+        new.map(|new| Record { need: Some(need.clone()), ..new })
     }
 
     /// Withdraws the proposed moves that address none of `needs`.

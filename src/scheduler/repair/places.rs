@@ -66,8 +66,10 @@ impl Scheduler {
         let is_ours = self.frameworks.contains_key(&pod.template.scheduler_name);
 
         if is_member && !object.spec.from.is_empty() {
-            let successor = self.specs.successor(pod);
-            return successor.filter(|_| object.status.phase != MovePhase::Returning).map(Arc::new);
+            if object.status.phase == MovePhase::Returning {
+                return None;
+            }
+            return self.specs.successor(pod).map(Arc::new);
         }
         (is_ours && pod.node_name.is_empty()).then(|| pod.clone())
     }

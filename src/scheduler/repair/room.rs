@@ -207,9 +207,10 @@ impl<'a> RoomSearch<'a> {
         after.added.push((Arc::new(terminating), target));
         let nodes =
             favourites(self.framework, &successor, &self.context.view().with(after.clone()));
-        let Some(node) = nodes.first().filter(|_| !nodes.contains(&target)) else {
+        let Some(node) = nodes.first() else { return planted(Bug::DisplaceToNowhere) };
+        if nodes.contains(&target) {
             return planted(Bug::DisplaceToNowhere);
-        };
+        }
 
         after.added.push((Arc::new(successor), *node));
         *elsewhere = after;

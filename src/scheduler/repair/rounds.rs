@@ -137,7 +137,10 @@ impl Rounds {
         context: &Context<'_>,
     ) -> Option<()> {
         self.requests.remove(need);
-        let request = request.filter(|_| !context.settings.dry_run)?;
+        if context.settings.dry_run {
+            return None;
+        }
+        let request = request?;
 
         if matches!(need, Need::Spread(_)) {
             let member = &request.member;
@@ -168,7 +171,7 @@ impl Rounds {
         if awaits_room {
             self.agenda.wake_at(now.plus(STUCK_AFTER));
         }
-        self.request(need, request.filter(|_| !is_solved), moves, context);
+        self.request(need, if is_solved { None } else { request }, moves, context);
         match (need, context.history.next_relief(now)) {
             (Need::Spread(key), _) if !may_change => self.agenda.rest(key, now.plus(REST)),
             (_, Some(relief)) if !is_solved => self.agenda.wake_at(relief),

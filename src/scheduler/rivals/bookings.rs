@@ -115,11 +115,14 @@ fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
     // Trust the claim only if the scheduler exists: it is the default, or has nominated the pod.
     let is_served =
         is_default_scheduler(&pod.template.scheduler_name) || !pod.nominated_node.is_empty();
-    if let Some(node) = selected_node(pod, view).filter(|_| is_served) {
+    if is_served && let Some(node) = selected_node(pod, view) {
         return Some((node.clone(), true));
     }
+    if pod.nominated_node.is_empty() {
+        return None;
+    }
     let mut claims = new_claims(pod, view).peekable();
-    claims.peek().filter(|_| !pod.nominated_node.is_empty())?;
+    claims.peek()?;
     let has_static_volume = claims.any(|claim| !view.volumes().set_aside_for(claim).is_empty());
     Some((pod.nominated_node.clone(), has_static_volume))
 }

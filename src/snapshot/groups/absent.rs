@@ -209,7 +209,7 @@ impl<'a> Search<'a> {
             let is_wanted = own.needs.is_none()
                 || parent.is_some()
                 || snapshot.groups.siblings(&group).next().is_some();
-            let filling = snapshot.groups.get(&group).filter(|_| is_filling);
+            let filling = if is_filling { snapshot.groups.get(&group) } else { None };
             let absence = Absence {
                 size: size.saturating_sub(filling.map_or(0, Group::seen)),
                 source: SizeSource::CustomResource,
@@ -250,7 +250,7 @@ impl<'a> Search<'a> {
         let groups = &self.snapshot.groups;
         shown.retain(|it| !groups.is_left_out(it) && !groups.is_helper(it));
         let exists = found.exists || unborn > 0;
-        let shortfall = found.shortfall.filter(|_| exists).map(Arc::new);
+        let shortfall = if exists { found.shortfall.map(Arc::new) } else { None };
         if !exists || (shown.is_empty() && shortfall.is_some()) {
             let absence = Absence {
                 size: size.unwrap_or(1),

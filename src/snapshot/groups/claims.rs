@@ -111,7 +111,7 @@ impl Snapshot {
         let in_namespace = |name: &Str| PodKey::new(pod.key.namespace.clone(), name.clone());
         let owners = groups.owners(pod);
         let operators = || owners.iter().filter(|owner| owner.is_custom());
-        let set = owners.first().filter(|_| pod.is_of("StatefulSet"));
+        let set = if pod.is_of("StatefulSet") { owners.first() } else { None };
         let set = set.and_then(|owner| groups.sets.get(&in_namespace(&owner.name)));
 
         let is_own = |name: &&Str| {

@@ -123,7 +123,8 @@ impl Group {
     /// returns None if the members name two or more racks themselves, unless the quorum rule comes
     /// from Ceph's pools.
     pub(crate) fn label_of_racks<'a>(&'a self, definition: &'a Definition) -> Option<&'a Str> {
-        self.apart_by(definition).filter(|_| self.is_of_pools() || self.racks().len() < 2)
+        let label = self.apart_by(definition)?;
+        if self.is_of_pools() || self.racks().len() < 2 { Some(label) } else { None }
     }
 
     /// The number of the zone that the custom resource states for a member, as a fixed value.
@@ -135,7 +136,7 @@ impl Group {
     /// then tolerate more or fewer failures than Quorate assumes. Returns None if the pools give a
     /// rule, and for all other groups.
     pub(crate) fn why_without_rule(&self) -> Option<&Str> {
-        self.doubt_about_rule().filter(|_| self.is_of_pools())
+        if self.is_of_pools() { self.doubt_about_rule() } else { None }
     }
 
     /// Whether this group's rule comes from the settings of Ceph's pools. This is true even if no
@@ -152,8 +153,11 @@ impl Group {
     /// Returns a note for reports on how the database replicates its data, which may be known or
     /// only assumed. Returns None if there is no such note, or if a policy states the quorum rule.
     pub(crate) fn doubt_about_copies<'a>(&'a self, definition: &'a Definition) -> Option<&'a Fact> {
+        if definition.is_rule_of_policy {
+            return None;
+        }
         let declared = self.settings.as_ref().and_then(|settings| settings.copies.as_ref());
-        declared.or(definition.terms.copies.as_ref()).filter(|_| !definition.is_rule_of_policy)
+        declared.or(definition.terms.copies.as_ref())
     }
 
     /// Returns why the rule may be wrong, if a field of the custom resource suggests that.
@@ -199,7 +203,7 @@ impl Group {
     pub fn rule(&self, definition: &Definition, size: u32) -> Rule {
         let definition = self.stated.as_deref().unwrap_or(definition);
         let settings = self.settings.as_deref();
-        let rule = self.switched.filter(|_| !definition.switched_rules.is_empty());
+        let rule = if definition.switched_rules.is_empty() { None } else { self.switched };
         let rule = rule.or(settings.and_then(|settings| settings.rule));
         let counting = settings.and_then(|settings| settings.counting);
 
@@ -435,7 +439,8 @@ impl Group {
 
     /// What asks for the members of a group that has no pod at all, unless a StatefulSet does.
     pub(crate) fn without_pods(&self) -> Option<&Absence> {
-        self.absence.as_deref().filter(|_| self.pods().next().is_none())
+        let absence = self.absence.as_deref()?;
+        if self.pods().next().is_none() { Some(absence) } else { None }
     }
 
     /// Returns the alphabetically first StatefulSet with voters. It is taken as the main one,
@@ -447,7 +452,7 @@ impl Group {
 
 /// Returns the StatefulSet of a member, or None if the member does not vote.
 fn voting_set(member: &Member) -> Option<&Str> {
-    member.pod.stateful_set().filter(|_| member.membership.voter)
+    if member.membership.voter { member.pod.stateful_set() } else { None }
 }
 
 /// Whether a pod's StatefulSet may have the predicted primary: it is `first`, the group's
@@ -455,8 +460,8 @@ fn voting_set(member: &Member) -> Option<&Str> {
 /// `a-0` is predicted, and not `b-0` too. Also true if the primary is not predicted by ordinal, the
 /// pod has no StatefulSet, or `first` is None.
 fn is_first(pod: &PodInfo, membership: &Membership, first: Option<&Str>) -> bool {
-    let own = pod.stateful_set().filter(|_| is_by_ordinal(membership));
-    own.is_none_or(|own| first.is_none_or(|first| own <= first))
+    let Some(own) = pod.stateful_set() else { return true };
+    !is_by_ordinal(membership) || first.is_none_or(|first| own <= first)
 }
 
 pub(super) fn is_by_ordinal(membership: &Membership) -> bool {

@@ -75,8 +75,8 @@ impl Snapshot {
             SizeSource::CustomResource => self.left_to_operator(key, size, &voters),
             _ => 0,
         };
-        let oldest = voters.iter().filter_map(|voter| self.claims_created(voter)).min();
-        let oldest = oldest.filter(|_| counts_first_pods);
+        let created = voters.iter().filter_map(|voter| self.claims_created(voter));
+        let oldest = if counts_first_pods { created.min() } else { None };
         let lacks_data = |voter: &Voter<'_>| {
             self.lacks_data(voter) || oldest.is_some_and(|it| self.has_never_served(voter, it))
         };
@@ -149,8 +149,9 @@ impl Snapshot {
             for voter in set {
                 let created = self.claims_created(voter);
                 let is_replaced = behind.is_some_and(|oldest| {
-                    let times = created.zip(oldest).filter(|_| !starts_in_order);
-                    times.is_none_or(|(own, oldest)| own > later(oldest, CREATED_TOGETHER))
+                    let times = created.zip(oldest);
+                    starts_in_order
+                        || times.is_none_or(|(own, oldest)| own > later(oldest, CREATED_TOGETHER))
                 });
                 is_new.push(may_grow && !is_replaced && lacks_data(voter));
                 if is_new.last() == Some(&false) {
@@ -219,8 +220,10 @@ impl Voter<'_> {
     /// Returns the voter's name without its ordinal, such as `db` for `db-2`. If a StatefulSet
     /// creates the voter, this is the name of that StatefulSet.
     fn stem(&self) -> &str {
-        let numbered = self.name.rsplit_once('-').filter(|_| ordinal(&self.name).is_some());
-        numbered.map_or(&self.name, |(stem, _)| stem)
+        match self.name.rsplit_once('-') {
+            Some((stem, _)) if ordinal(&self.name).is_some() => stem,
+            _ => &self.name,
+        }
     }
 }
 

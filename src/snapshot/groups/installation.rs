@@ -25,14 +25,15 @@ const NOTICED_WITHIN: Duration = Duration::from_secs(24 * 60 * 60);
 impl Snapshot {
     /// Whether no member of the group was ever ready.
     pub(crate) fn was_never_ready(&self, key: &GroupKey, group: &Group, now: Timestamp) -> bool {
+        if group.wanted > MEMBERS_MAX {
+            return false;
+        }
         let sets =
             Vec::from_iter(group.sets.keys().filter_map(|name| self.set_as_owner(key, name)));
         let owners = group.pods().flat_map(|pod| self.groups.owners(pod));
         let owners = owners.chain(sets.iter().flat_map(|set| self.groups.with_owners(set)));
         let oldest = owners.filter_map(|owner| self.installed(&key.namespace, owner)).min();
-        let Some((from, within)) = oldest.filter(|_| group.wanted <= MEMBERS_MAX) else {
-            return false;
-        };
+        let Some((from, within)) = oldest else { return false };
         let is_first = |time: Option<Timestamp>| {
             time.is_some_and(|time| (from..=later(from, within)).contains(&time))
         };
@@ -61,7 +62,10 @@ impl Snapshot {
     fn installed(&self, namespace: &Str, owner: &OwnerReference) -> Option<(Timestamp, Duration)> {
         let key = PodKey::new(namespace.clone(), owner.name.clone());
         if !owner.is_custom() {
-            let set = self.groups.sets.get(&key).filter(|_| owner.kind == StatefulSet::KIND)?;
+            if owner.kind != StatefulSet::KIND {
+                return None;
+            }
+            let set = self.groups.sets.get(&key)?;
             return Some((set.created?, FIRST_POD_WITHIN));
         }
         let resource =

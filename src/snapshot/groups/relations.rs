@@ -147,9 +147,10 @@ impl Groups {
         let has_data = |pod: &Arc<PodInfo>| {
             pod.has_claims() || (pod.template.mobility.has_local_data && !is_other_part(pod))
         };
-        let Some(pod) = group.pods().next().filter(|_| !group.pods().any(has_data)) else {
+        let Some(pod) = group.pods().next() else { return false };
+        if group.pods().any(has_data) {
             return false;
-        };
+        }
         let release = RELEASE_LABELS.into_iter().find_map(|key| Some((key, pod.labels.get(key)?)));
         let is_beside_data = |(label, name): (&str, &Str)| {
             let mut others =
@@ -172,9 +173,10 @@ impl Groups {
             namesakes.iter().filter(|resource| resource.kind == owner.kind)
         });
         // The same resource may also create the coordinator, which must not depend on itself.
-        let is_coordinator =
-            names_coordinator(&pod.template.program) || names_coordinator(&key.part);
-        let named = resources.filter(|_| !is_coordinator).flat_map(|one| coordinators(&one.spec));
+        if names_coordinator(&pod.template.program) || names_coordinator(&key.part) {
+            return Vec::new();
+        }
+        let named = resources.flat_map(|one| coordinators(&one.spec));
         let backends = named.map(|coordinator| match coordinator {
             Coordinator::Resource(name) => Backend::Resource(name.into()),
             Coordinator::Host(host) => Backend::Address(host.into()),
@@ -251,7 +253,10 @@ impl Snapshot {
     /// Whether the custom resource of a group is missing, and may be in a text that does not parse.
     pub(crate) fn has_unparsed_resource(&self, key: &GroupKey, group: &Group) -> bool {
         let unparsed = &self.gaps.unparsed;
-        let catalogue = self.groups.catalogue().filter(|_| !unparsed.is_empty());
+        if unparsed.is_empty() {
+            return false;
+        }
+        let catalogue = self.groups.catalogue();
         let Some(api) = catalogue.and_then(|all| all.group_of(&key.preset)) else { return false };
         let is_read = |name: &Str| {
             let name = PodKey::new(key.namespace.clone(), name.clone());

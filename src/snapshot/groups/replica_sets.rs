@@ -35,8 +35,10 @@ impl Groups {
 impl ReplicaSet {
     fn new(set: &api::ReplicaSet) -> Option<Self> {
         let replicas = u32::try_from(set.spec.replicas.unwrap_or(1)).ok().filter(|it| *it > 0)?;
-        let is_live = set.meta().deletion_timestamp.is_none();
-        let api::PodTemplate { metadata, spec } = set.spec.template.as_ref().filter(|_| is_live)?;
+        if set.meta().deletion_timestamp.is_some() {
+            return None;
+        }
+        let api::PodTemplate { metadata, spec } = set.spec.template.as_ref()?;
         let claims = spec.volumes.iter().filter_map(|it| it.persistent_volume_claim.as_ref());
         Some(Self {
             uid: set.metadata.uid.clone(),

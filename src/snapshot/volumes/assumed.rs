@@ -72,14 +72,14 @@ impl Assumed {
     /// reserved. If the pod was bound already, its volumes exist and their storage stays reserved.
     pub(super) fn remove(&mut self, pod: &str) {
         if self.decisions.contains_key(pod) {
-            self.settle(pod);
+            self.drop_decisions(pod);
             self.retain_entries(|entry| *entry.pod != *pod);
         }
     }
 
     /// Drops the decisions for a pod once the API server shows their result. The storage of new
     /// volumes stays reserved until a newer CSIStorageCapacity includes them.
-    pub(super) fn settle(&mut self, pod: &str) {
+    pub(super) fn drop_decisions(&mut self, pod: &str) {
         for decision in self.decisions.remove(pod).unwrap_or_default() {
             take_out(&mut self.by_claim, decision.claim(), pod);
             if let ClaimDecision::Bind { volume, .. } = &decision {

@@ -185,9 +185,9 @@ impl<'a> FreeStorage<'a> {
     /// Returns the free bytes of local storage on each node. The amount is infinite if the node
     /// reaches storage that is shared with other nodes or has no published size.
     pub(crate) fn local_bytes(&self) -> Vec<f32> {
-        let bytes = |position: &usize| {
-            let local = self.at(*position).bytes.filter(|_| !self.reach.is_shared[*position]);
-            local.map_or(f32::INFINITY, |bytes| bytes as f32)
+        let bytes = |position: &usize| match self.at(*position).bytes {
+            Some(bytes) if !self.reach.is_shared[*position] => bytes as f32,
+            _ => f32::INFINITY,
         };
         let nodes = 0..self.reach.starts.len() - 1;
         nodes.map(|node| self.reach.of(node).iter().map(bytes).sum()).collect()
@@ -199,7 +199,7 @@ impl<'a> FreeStorage<'a> {
         let bytes = bytes.map(|bytes| bytes.saturating_sub(taken));
         // The free bytes limit the size of a volume only while Quorate has reserved some of this
         // storage. Otherwise only the published maximum does, as in kube-scheduler.
-        let left = bytes.filter(|_| taken != 0).unwrap_or(i64::MAX);
+        let left = if taken == 0 { i64::MAX } else { bytes.unwrap_or(i64::MAX) };
         FreeCapacity { info, bytes, volume_max: volume_max.map(|max| max.min(left)) }
     }
 }

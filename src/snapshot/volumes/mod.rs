@@ -335,8 +335,8 @@ impl Volumes {
     }
 
     /// Drops the decisions for a pod once the API server shows that they have been carried out.
-    pub(super) fn settle(&mut self, pod: &str) {
-        self.assumed.settle(pod);
+    pub(super) fn drop_decisions(&mut self, pod: &str) {
+        self.assumed.drop_decisions(pod);
     }
 
     /// Adds a pod's volumes to the counts of a node, or subtracts them if `comes` is false.

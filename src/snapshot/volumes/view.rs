@@ -56,7 +56,8 @@ impl<'a> VolumesView<'a> {
     /// the scheduler.
     pub fn set_aside_for(&self, claim: &'a ClaimInfo) -> BTreeMap<&'a Str, &'a Arc<VolumeInfo>> {
         let is_new = self.new_claims.iter().any(|new| new.key == claim.key);
-        let shown = self.volumes.claimed.get(&claim.key).filter(|_| !is_new).into_iter().flatten();
+        let claimed = if is_new { None } else { self.volumes.claimed.get(&claim.key) };
+        let shown = claimed.into_iter().flatten();
         let decided = self.decided(&claim.key).filter_map(|decision| match decision {
             ClaimDecision::Bind { volume, .. } => Some(volume),
             ClaimDecision::Provision { .. } => None,

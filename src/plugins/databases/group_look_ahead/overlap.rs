@@ -64,9 +64,10 @@ impl Puzzle {
         let mut puzzle = Self::default();
         for key in groups.siblings(&own.key).map(|(key, _)| key).chain([&own.key]) {
             let group = view.group_to_join(pod, &Membership { key: key.clone(), ..own.clone() });
-            let Some(definition) = group.definition().filter(|_| !groups.is_helper(key)) else {
+            let Some(definition) = group.definition() else { continue };
+            if groups.is_helper(key) {
                 continue;
-            };
+            }
             let (size, _) = group.size(definition);
             let tolerance = group.rule(definition, size).tolerance(size);
             if tolerance == 0 || size as usize > PODS_MAX {
@@ -152,10 +153,13 @@ impl Puzzle {
         domains: &[Domain],
         steps: &mut u32,
     ) -> bool {
+        if *steps == 0 {
+            return true;
+        }
         let requirements =
             |pod: &usize| self.limits.iter().filter(|(pods, _)| pods.contains(pod)).count();
         let open = (0..places.len()).filter(|pod| places[*pod].is_none());
-        let Some(pod) = open.max_by_key(requirements).filter(|_| *steps > 0) else { return true };
+        let Some(pod) = open.max_by_key(requirements) else { return true };
         *steps -= 1;
 
         let is_found = domains.iter().any(|domain| {

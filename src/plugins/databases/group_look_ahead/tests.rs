@@ -136,7 +136,9 @@ impl Case {
             let zone = zone.map(|zone| format!("z{zone}"));
             let waits = self.placed[number].is_none() && self.stages[number] != Stage::ToCome;
             let mut member = self.member(number);
-            if let Some(zone) = zone.filter(|_| number != own) {
+            if number != own
+                && let Some(zone) = zone
+            {
                 if waits && self.by_selector {
                     member = member.node_selector(&[(ZONE, &zone)]);
                 } else {

@@ -65,7 +65,9 @@ impl VictimPlugin for QuorumPreemption {
                     Verdict::NeedsPerson(_) | Verdict::Unknown(_) | Verdict::Blocked(_) => true,
                 }
             });
-            if let Some(membership) = stopped.filter(|_| !planted(Bug::PreemptQuorum)) {
+            if let Some(membership) = stopped
+                && !planted(Bug::PreemptQuorum)
+            {
                 let GroupKey { namespace, cluster, .. } = &membership.key;
                 let advice = if is_guessed(view, pod) { IF_NO_DATABASE } else { "" };
                 let consequence =

@@ -78,7 +78,9 @@ impl<'a> FreeRoom<'a> {
     pub(super) fn places(&self, node: NodeIndex, size: &Amounts, taken: &Amounts) -> f32 {
         let mut places = PLACES_MAX;
         for ((column, needed), taken) in self.columns.iter().zip(size).zip(taken) {
-            if let Some(free) = column.get(node.index()).filter(|_| *needed > 0.0) {
+            if *needed > 0.0
+                && let Some(free) = column.get(node.index())
+            {
                 places = places.min((free - taken) / needed);
             }
         }

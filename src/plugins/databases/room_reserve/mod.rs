@@ -139,9 +139,11 @@ impl SetPlugin for RoomReserve {
         }
         // Leave each host room for one more typical member, or better two. Five members with
         // anti-affinity need five hosts, however much room the large ones have.
-        for kept in [1.0, 2.0].into_iter().filter(|_| is_scarce) {
+        if is_scarce {
             let left = |node| room.gaps(node, &demand.typical, &demand.own);
-            candidates.avoid(Scarcity::LastPlaces, |node| left(node) < kept);
+            for kept in [1.0, 2.0] {
+                candidates.avoid(Scarcity::LastPlaces, |node| left(node) < kept);
+            }
         }
         // Avoid hosts on which the pod wastes room: if it takes the last volume attachment of a
         // large host, no member can use the CPU there. Without requests, the waste cannot be

@@ -96,7 +96,10 @@ fn label_at_volume(blocked: &BlockedPod<'_>, demands: &[RequiredLabel]) -> Optio
     let place = blocked.volumes_at?;
     let node = blocked.view.nodes().info(blocked.nodes.iter().next()?);
     let demand = demands.iter().find(|demand| !node.labels.contains_key(&demand.key))?;
-    let value = demand.values.first().filter(|_| !demand.key.contains(KUBERNETES))?;
+    if demand.key.contains(KUBERNETES) {
+        return None;
+    }
+    let value = demand.values.first()?;
     let without = blocked.change_pod(Effort::Command, "", |pod| demand.set(pod, None));
 
     let label = format!("{}={value}", demand.key);
@@ -160,7 +163,9 @@ impl RequiredLabel {
         let text = format!("remove {label} from its {rule}");
         let effort = if similar.is_some() { Effort::Rule } else { Effort::PodField };
         let removed = blocked.change_pod(effort, text, |pod| self.set(pod, None));
-        if let Some(value) = self.values.first().filter(|_| !self.key.contains(KUBERNETES)) {
+        if let Some(value) = self.values.first()
+            && !self.key.contains(KUBERNETES)
+        {
             let node = blocked.first_of(blocked.nodes);
             let effort = if similar.is_some() { Effort::Node } else { Effort::Command };
             let text = format!("label node {node} with {}={value}", self.key);

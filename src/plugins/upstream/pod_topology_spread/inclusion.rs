@@ -34,8 +34,8 @@ impl Inclusion {
     /// Returns the nodes that the constraint's inclusion policies exclude, as sets that may
     /// overlap.
     pub(crate) fn left_out(&self, constraint: &Constraint) -> impl Iterator<Item = &NodeSet> {
-        let unwanted = self.unwanted.as_ref().filter(|_| constraint.honors_affinity);
-        let tainted = self.tainted.as_ref().filter(|_| constraint.honors_taints);
+        let unwanted = if constraint.honors_affinity { self.unwanted.as_ref() } else { None };
+        let tainted = if constraint.honors_taints { self.tainted.as_ref() } else { None };
         unwanted.into_iter().chain(tainted)
     }
 }

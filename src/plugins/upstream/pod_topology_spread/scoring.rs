@@ -92,12 +92,12 @@ impl Score for SpreadScore<'_> {
         let mut of_domain = vec![None; column.len()];
 
         for (position, (score, node)) in scores.iter_mut().zip(self.nodes).enumerate() {
-            *score = match column.domain(*node).filter(|_| self.vacant.contains(*node)) {
-                Some(domain) => {
+            *score = match column.domain(*node) {
+                Some(domain) if self.vacant.contains(*node) => {
                     *of_domain[domain.index()].get_or_insert_with(|| self.of_node(*node))
                 }
-                None if self.is_ignored(position) => 0,
-                None => self.of_node(*node),
+                _ if self.is_ignored(position) => 0,
+                _ => self.of_node(*node),
             };
         }
     }

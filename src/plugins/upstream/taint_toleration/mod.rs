@@ -158,7 +158,8 @@ impl SetPlugin for TaintToleration {
         // A new node in the zone does not help a pod that names its hosts.
         let takes_new_node = !RequiredNodeAffinity::of(&blocked.pod.spec).names_hosts();
         let wait = Outage::of(blocked.view, &absent).map(|outage| {
-            Outage { zone: outage.zone.filter(|_| takes_new_node), ..outage }.proposal(blocked.pod)
+            let zone = if takes_new_node { outage.zone } else { None };
+            Outage { zone, ..outage }.proposal(blocked.pod)
         });
         removal.into_iter().chain(advice).chain(wait).collect()
     }
@@ -227,7 +228,10 @@ fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Propo
 /// temporary or marks the control plane.
 fn remove(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Option<Proposal> {
     let must_stay = |taint: &&Taint| taint.is_passing() || taint.is_of_control_plane();
-    let place = blocked.volumes_at.filter(|_| !taints.iter().any(must_stay))?;
+    let place = blocked.volumes_at?;
+    if taints.iter().any(must_stay) {
+        return None;
+    }
     let node = blocked.view.nodes().name(node);
     let operands = taints.iter().map(|taint| format!("{}:{}-", taint.key, taint.effect));
     let command = Command::kubectl("taint nodes").operand(node).operands(operands);

@@ -54,8 +54,10 @@ impl StorageScore<'_> {
     /// volumes, only these are counted. Otherwise the volumes to be provisioned are.
     fn by_class<'p>(&self, plan: &VolumePlan<'p>) -> Vec<OfClass<'p>> {
         let mut classes: Vec<OfClass<'p>> = Vec::new();
-        for (claim, free) in plan.provisions.iter().filter(|_| plan.bindings.is_empty()) {
-            add_new_volume(&mut classes, &claim.class, size(claim.size.as_ref()), *free);
+        if plan.bindings.is_empty() {
+            for (claim, free) in &plan.provisions {
+                add_new_volume(&mut classes, &claim.class, size(claim.size.as_ref()), *free);
+            }
         }
         for (claim, volume) in &plan.bindings {
             let one = of_class(&mut classes, &volume.class);
