@@ -25,11 +25,13 @@ pub(crate) fn managed_requests(objects: &Objects) -> Vec<(&Pod, &Str)> {
 
     let mut managed = Vec::new();
     for pod in objects.pods.iter().filter(|pod| !pod.is_terminal()) {
+        if !nodes.contains(&pod.spec.node_name) {
+            continue;
+        }
         let containers = pod.spec.containers.iter().chain(&pod.spec.init_containers);
         let requested = containers
             .flat_map(|one| one.resources.requests.keys().chain(one.resources.limits.keys()))
-            .filter(|name| is_extended_resource_name(name) && !offered.contains(name))
-            .filter(|_| nodes.contains(&pod.spec.node_name));
+            .filter(|name| is_extended_resource_name(name) && !offered.contains(name));
         managed.extend(requested.map(|name| (pod, name)));
     }
     managed

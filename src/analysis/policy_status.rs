@@ -83,7 +83,9 @@ impl PolicyProblem {
             return Some(Self::Unused);
         }
         let spec = policies.spec(policy)?;
-        if let Some(defaults) = policies.defaults().filter(|_| !spec.has_selector()) {
+        if !spec.has_selector()
+            && let Some(defaults) = policies.defaults()
+        {
             // A policy with defaults needs no matching pods. It must be ready before the first
             // database exists, because `helm install --wait` waits for it.
             let name = &defaults.metadata.name;

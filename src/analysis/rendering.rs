@@ -25,8 +25,11 @@ pub(crate) struct ChangedBudget {
 impl ChangedBudget {
     pub(crate) fn all(snapshot: &Snapshot, groups: &[GroupStanding<'_>]) -> Vec<Self> {
         let gaps = &snapshot.gaps;
+        if gaps.changed_budgets.is_empty() {
+            return Vec::new();
+        }
         let mut by_asker: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        for group in groups.iter().filter(|_| !gaps.changed_budgets.is_empty()) {
+        for group in groups {
             for [kind, name] in askers(snapshot, &group.key, &group.pods) {
                 let asker = object_name(&kind, &group.key.namespace, &name);
                 by_asker.entry(asker).or_default().push(group.key.to_string());

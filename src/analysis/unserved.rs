@@ -72,7 +72,8 @@ fn has_trace(view: &View<'_>, pod: &PodInfo) -> bool {
 /// a pod that it has placed. A scheduler that has a ready pod of its own gets `u32::MAX`.
 fn signs_of_life<'a>(view: &'a View<'_>) -> impl Iterator<Item = (&'a Str, u32)> {
     view.snapshot().pods().flat_map(|(pod, _)| {
-        let running = pod.labels.get(APPLICATION).filter(|_| !pod.unready && !pod.terminating);
+        let running =
+            if pod.unready || pod.terminating { None } else { pod.labels.get(APPLICATION) };
         let placed = (&pod.template.scheduler_name, pod.created);
         running.map(|name| (name, u32::MAX)).into_iter().chain([placed])
     })

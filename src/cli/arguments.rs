@@ -136,7 +136,9 @@ impl<'a> Line<'a> {
         let first = files
             .iter()
             .position(|(.., kind)| matches!(kind, FileKind::Objects | FileKind::Experiment));
-        if let Some(first) = first.filter(|_| self.operand() == Some("file")) {
+        if let Some(first) = first
+            && self.operand() == Some("file")
+        {
             files.remove(first);
         }
         files

@@ -282,10 +282,10 @@ impl ScopeArgs {
     }
 
     fn check_example_flag(&self, has_manifests: bool) -> anyhow::Result<()> {
-        match self.manifests.example_flag().filter(|_| !has_manifests) {
-            Some(flag) => bail!("{flag}: expected manifests, and no dump or experiment"),
-            None => Ok(()),
+        if !has_manifests && let Some(flag) = self.manifests.example_flag() {
+            bail!("{flag}: expected manifests, and no dump or experiment");
         }
+        Ok(())
     }
 
     /// Whether nothing shows that the cluster for these manifests has zones.
@@ -306,7 +306,8 @@ impl ScopeArgs {
         let file = self.manifests.path().or(self.cluster.snapshot.first().map(PathBuf::as_path));
         let changed = file.and_then(|file| file.metadata().ok()?.modified().ok()?.try_into().ok());
         let read = objects.dump.as_ref().and_then(|dump| dump.time);
-        let (verb, time) = match (read.or(objects.read_at.filter(|_| self.is_live())), changed) {
+        let read = if self.is_live() { read.or(objects.read_at) } else { read };
+        let (verb, time) = match (read, changed) {
             (Some(time), _) => ("read", time),
             (None, Some(time)) => ("last changed", time),
             (None, None) => return self.source(),
@@ -499,7 +500,10 @@ fn time_of_file(pods: &[Pod], now: Timestamp) -> Timestamp {
             None => Some(later(pod.metadata.creation_timestamp?, LONG_WAIT)),
         });
     let newest = pods.iter().filter_map(|pod| pod.metadata.creation_timestamp).max();
-    newest.filter(|_| ends.any(|end| end < now)).unwrap_or(now)
+    match newest {
+        Some(newest) if ends.any(|end| end < now) => newest,
+        _ => now,
+    }
 }
 
 /// A misspelled namespace has no databases, so it would pass each check.

@@ -139,8 +139,10 @@ impl CheckedFix<'_> {
     /// Asks the API server about the change. A dump has none to ask.
     #[cfg(feature = "kubernetes")]
     fn ask(&mut self, scope: &ScopeArgs) -> anyhow::Result<()> {
-        let change = self.finding.remedy.change.as_ref();
-        let Some(change) = change.filter(|_| scope.is_live()) else { return Ok(()) };
+        if !scope.is_live() {
+            return Ok(());
+        }
+        let Some(change) = &self.finding.remedy.change else { return Ok(()) };
         let tried = crate::kubernetes::try_change(scope.cluster.connection()?, change)?;
         self.patch = tried.patch;
         self.accepted = Some(tried.rejected.is_none());

@@ -188,7 +188,10 @@ fn take_names(configuration: &mut EffectiveConfiguration, names: &str) {
     // The program is called kube-scheduler, but its pods name default-scheduler.
     let names: BTreeSet<&str> =
         names.map(|name| if name == "kube-scheduler" { DEFAULT_SCHEDULER } else { name }).collect();
-    let Some(first) = configuration.profiles.first().filter(|_| !names.is_empty()).cloned() else {
+    if names.is_empty() {
+        return;
+    }
+    let Some(first) = configuration.profiles.first().cloned() else {
         return;
     };
     let named = |name: &str| EffectiveProfile { scheduler_name: name.into(), ..first.clone() };

@@ -196,8 +196,10 @@ impl SimulateArgs {
         registry: &Registry,
     ) -> anyhow::Result<bool> {
         if let Some(pod) = &self.why {
-            let first = simulation.compare.first().filter(|_| self.compare.is_some()).cloned();
-            let contender = first.unwrap_or_else(|| simulation.main());
+            let contender = match simulation.compare.first() {
+                Some(first) if self.compare.is_some() => first.clone(),
+                _ => simulation.main(),
+            };
             let question = (&**pod, self.output_with("--why")?);
             decision::in_placement(simulation, &contender, question, registry).context("--why")?;
             return Ok(false);

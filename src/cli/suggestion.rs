@@ -26,7 +26,9 @@ pub(crate) fn suggestion(typed: &str, names: impl IntoIterator<Item = String>) -
         let nearest = similar.max_by(|(one, _), (other, _)| one.total_cmp(other));
         found.extend(nearest.map(|(_, name)| name));
     }
-    if let Some((namespace, _)) = typed.split_once('/').filter(|_| found.is_empty()) {
+    if found.is_empty()
+        && let Some((namespace, _)) = typed.split_once('/')
+    {
         let is_there =
             |name: &&String| name.split_once('/').is_some_and(|(one, _)| one == namespace);
         found.extend(names.iter().filter(is_there));

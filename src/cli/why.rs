@@ -30,7 +30,7 @@ use crate::placement::{
     Census, ClusterStanding, FailureDomains, MapHealth, unknown_required_level,
 };
 use crate::plugins::absence::down_zone;
-use crate::report::{Detail, Invocation, Troubles, Unread, recorded_text};
+use crate::report::{Detail, Invocation, MissingInput, Troubles, recorded_text};
 use crate::scheduler::{ANNOTATION, Reasons, topology};
 use crate::sim::manifests::forget_new_claims;
 use crate::sim::placer::Placer;
@@ -152,7 +152,7 @@ fn answer(
             |it: &&StoppedDatabase| report.groups.iter().any(|own| it.groups.contains(own));
         report.stopped = stopped.iter().filter(is_own).cloned().collect();
         report.is_added = added.contains(&api::Object::key(pod));
-        let node = view.nodes().find(&pod.spec.node_name).filter(|_| report.is_stuck());
+        let node = if report.is_stuck() { view.nodes().find(&pod.spec.node_name) } else { None };
         report.down_zone = node.and_then(|node| down_zone(&view, node));
         anyhow::Ok(report)
     };
@@ -178,7 +178,7 @@ fn answer(
     let mut missing_pods = Vec::from_iter(groups.iter().filter_map(MissingPods::of));
     missing_pods.iter_mut().for_each(|it| connect(&mut it.steps, &call.connection()));
     let is_of_selection = snapshot.selected.is_some();
-    let unread = Unread { charts: 0, namespaces: &snapshot.gaps.namespaces };
+    let unread = MissingInput { charts: 0, namespaces: &snapshot.gaps.namespaces };
     let troubles = Troubles {
         unread: (!is_of_selection).then_some(unread),
         stopped: &stopped,
@@ -197,8 +197,10 @@ fn answer(
 
 /// What Quorate has written on a pod when it placed it.
 fn recorded_reasons(pod: &api::Pod) -> Option<Reasons> {
-    let text = pod.metadata.annotations.get(ANNOTATION).filter(|_| !pod.spec.node_name.is_empty());
-    text.and_then(|text| serde_json::from_str(text).ok())
+    if pod.spec.node_name.is_empty() {
+        return None;
+    }
+    serde_json::from_str(pod.metadata.annotations.get(ANNOTATION)?).ok()
 }
 
 /// What is known about the decision for the node of a pod, and where its reasons are.

@@ -143,7 +143,10 @@ impl Existing {
         let spec = &job.spec;
         let parallelism = replicas(spec.parallelism);
         let rests = spec.suspend == Some(true) || job.status.has_ended();
-        let Some(template) = spec.template.as_ref().filter(|_| !rests) else {
+        if rests {
+            return Vec::new();
+        }
+        let Some(template) = &spec.template else {
             return Vec::new();
         };
         let owner = owner_reference("batch/v1", job);

@@ -67,9 +67,11 @@ impl BenchReport {
         let runs = clusters.iter().take(1).flat_map(|cluster| &cluster.runs);
         let strategies = runs.filter(|run| run.seed == seeds.start).map(|run| run.strategy.clone());
         let strategies: Vec<String> = strategies.collect();
-        let situations = Situation::ALL.into_iter().filter(|_| clusters.len() > 1);
-        let situations =
-            situations.map(|name| SituationResults::of(name, &clusters, &strategies)).collect();
+        let mut situations = Vec::new();
+        if clusters.len() > 1 {
+            let results = |name| SituationResults::of(name, &clusters, &strategies);
+            situations.extend(Situation::ALL.map(results));
+        }
         Self { schema: SCHEMA, seeds, load_percent, strategies, situations, clusters }
     }
 

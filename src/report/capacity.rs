@@ -37,10 +37,10 @@ pub(crate) fn capacity_verdict(capacity: &Capacity, name: &str) -> String {
         ),
     };
     let counts = capital(&counts);
-    let cause = match (obstacle.as_ref().filter(|_| *fit > 0), limit) {
-        (Some(obstacle), _) => Some(reason(obstacle)),
-        (None, Some(limit)) => Some(limit_text(limit, zones)),
-        (None, None) => refusal.clone().or_else(|| closed_zones(zones).next()).or_else(|| {
+    let cause = match (obstacle, limit) {
+        (Some(obstacle), _) if *fit > 0 => Some(reason(obstacle)),
+        (_, Some(limit)) => Some(limit_text(limit, zones)),
+        (_, None) => refusal.clone().or_else(|| closed_zones(zones).next()).or_else(|| {
             let domain = capacity.stopped_by.as_ref()?;
             let others = word(&domain.level);
             Some(format!("{} would stop the next, as other {others}s lack room", loss_of(domain)))

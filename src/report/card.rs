@@ -163,8 +163,9 @@ impl Card {
     /// The fix in words. Commands that change a database are left to `quorate fix`.
     pub(super) fn advise(self, steps: &[Step], group: Option<&str>, call: &Invocation) -> Self {
         let has_more = |step: &Step| !only_reads(step) || step.brief != Brief::Text;
-        let Some(group) = group.filter(|_| steps.iter().any(has_more)) else {
-            return self.fix(Label::Fix, steps, Depth::Commands, call);
+        let group = match group {
+            Some(group) if steps.iter().any(has_more) => group,
+            _ => return self.fix(Label::Fix, steps, Depth::Commands, call),
         };
         let flag = is_outlined(steps).then_some("--commands");
         let command = Command::quorate("fix").args(flag).operand(database(group));
@@ -184,12 +185,13 @@ impl Card {
     ) -> Self {
         let is_blocked = |step: &Step| step.parts.iter().any(|part| part.0 == Label::Cause);
         let last = steps.iter().rposition(|step| step.is_move() || is_blocked(step));
-        let last = last.filter(|_| depth == Depth::Moves && steps.iter().any(Step::is_move));
         let steps = match last {
-            Some(last) => Vec::from_iter(
-                steps[..=last].iter().filter(|it| it.brief != Brief::Omitted).cloned(),
-            ),
-            None => steps.to_vec(),
+            Some(last) if depth == Depth::Moves && steps.iter().any(Step::is_move) => {
+                Vec::from_iter(
+                    steps[..=last].iter().filter(|it| it.brief != Brief::Omitted).cloned(),
+                )
+            }
+            _ => steps.to_vec(),
         };
         let is_shown = |step: &Step| depth == Depth::Commands || step.brief != Brief::Omitted;
         let is_numbered = steps.iter().filter(|step| is_shown(step)).count() > 1;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::card::Card;
 use super::entry::Entry;
-use super::headline::{Unread, down_nodes, opening};
+use super::headline::{MissingInput, down_nodes, opening};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::triage::Material;
@@ -96,7 +96,9 @@ fn blocks(report: &DrainReport, node: &DrainedNode, call: &Invocation) -> Vec<En
     blocked.chain(stuck).collect()
 }
 
-/// A headline that also names other databases would hide those that stop, so they get a card.
+/// One card for each database that the drain would stop. There are no cards if the headline has
+/// only one thing to say about databases, such as "a and b would stop". If it says more, for
+/// example that c is down already, a reader could miss the new outages without the cards.
 fn outages(report: &DrainReport, call: &Invocation) -> Vec<Entry> {
     if report.now.down.is_empty() && databases(report, "", 1).len() == 1 {
         return Vec::new();
@@ -254,7 +256,7 @@ fn headline(report: &DrainReport, most: usize, call: &Invocation) -> String {
         &format!("would complete{}", unless(&report.unknown_budgets, &report.now))
     };
     let (opening, which) =
-        opening(report.now.down.union(&report.already_down), Unread::of(&report.now));
+        opening(report.now.down.union(&report.already_down), MissingInput::of(&report.now));
     let mut sentences =
         Vec::from_iter(report.may_block.iter().take(most).map(|it| format!("{it}.")));
     if report.waits_for_unsealing {

@@ -58,7 +58,7 @@ pub(crate) fn fixes_outline(
     let mut steps = changes.iter().flat_map(|change| &change.finding.remedy.steps);
     let moves =
         steps.any(|it| matches!(it.action, Action::Evict { .. } | Action::ReplaceVolume { .. }));
-    if let Some(scope) = scope.filter(|_| moves) {
+    if moves && let Some(scope) = scope {
         let plan = invocation.command([&["plan"], scope].concat());
         text += &format!("\nTo see a plan that Quorate can carry out with --apply:\n  {plan}\n");
     }
@@ -78,7 +78,7 @@ impl Fix<'_> {
             let refused = all_by_hand(&steps.split_off(patch));
             steps.push(refused.adding(Label::Risk, [risk]));
         }
-        let scope = scope.filter(|_| is_outlined(&steps));
+        let scope = if is_outlined(&steps) { scope } else { None };
         let depth = if scope.is_some() { Depth::Outline } else { Depth::Commands };
         let more = scope.map(|it| invocation.command([&["fix"], it, &["--commands"]].concat()));
         let card = Card::of(self.finding, usize::MAX).fix(Label::Fix, &steps, depth, invocation);

@@ -22,7 +22,7 @@ const NAMESPACES_NAMED_MAX: usize = 3;
 
 /// What the input does not show, and what may have more databases.
 #[derive(Clone, Copy)]
-pub(crate) struct Unread<'a> {
+pub(crate) struct MissingInput<'a> {
     pub charts: usize,
     pub namespaces: &'a BTreeSet<Str>,
 }
@@ -60,7 +60,8 @@ pub fn headline(map: &Map, health: &MapHealth) -> String {
     if unknown > 0 {
         sentences.push(format!("{} may be at risk: the check is incomplete.", some(unknown)));
     }
-    let unread = Unread { charts: health.unread_charts, namespaces: &health.missing_namespaces };
+    let unread =
+        MissingInput { charts: health.unread_charts, namespaces: &health.missing_namespaces };
     let unread = if health.is_of_selection { Vec::new() } else { unread.sentences() };
     let which = which(down, !unread.is_empty());
     sentences.extend(unread);
@@ -82,7 +83,7 @@ pub fn headline(map: &Map, health: &MapHealth) -> String {
 /// empty or end with a space. Also returns [`which`] databases the rest is about.
 pub(super) fn opening<'a>(
     down: impl IntoIterator<Item = &'a String>,
-    unread: Unread<'_>,
+    unread: MissingInput<'_>,
 ) -> (String, &'static str) {
     let down = BTreeSet::from_iter(down.into_iter().map(|group| database(group)));
     let unread = unread.sentences();
@@ -114,7 +115,7 @@ pub(super) fn names(map: &Map) -> Names {
     map.databases.iter().map(|database| database.name.clone()).collect()
 }
 
-impl<'a> Unread<'a> {
+impl<'a> MissingInput<'a> {
     pub(super) fn of(now: &'a Present) -> Self {
         Self { charts: now.unread_charts, namespaces: &now.missing_namespaces }
     }
@@ -193,11 +194,16 @@ fn levels(map: &Map) -> Vec<&str> {
         let domains = map.hosts.iter().filter_map(|host| host.domains[*place].as_ref());
         domains.collect::<BTreeSet<_>>().len() > 1
     };
-    let host = Some(word(HOST)).filter(|_| map.hosts.len() > 1);
+    let mut levels = Vec::new();
+    if map.hosts.len() > 1 {
+        levels.push(word(HOST));
+    }
     let labels = (0..map.levels.len()).rev().filter(has_several);
-    let labels = labels.map(|place| word(&map.levels[place]));
-    let declared = Some(word(DECLARED)).filter(|_| !map.declared.is_empty());
-    host.into_iter().chain(labels).chain(declared).collect()
+    levels.extend(labels.map(|place| word(&map.levels[place])));
+    if !map.declared.is_empty() {
+        levels.push(word(DECLARED));
+    }
+    levels
 }
 
 /// The word that reports use for a domain of this level, such as `zone`.

@@ -6,7 +6,7 @@ use super::card::Card;
 use super::caveats::Assumptions;
 use super::drain::doubts;
 use super::entry::Entry;
-use super::headline::{Unread, opening, within};
+use super::headline::{MissingInput, opening, within};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::triage::Material;
@@ -73,7 +73,7 @@ impl LossView<'_> {
         };
         let databases = BTreeSet::from_iter(if_lost.groups.iter().map(|it| database(&it.group)));
         let within = within(self.namespace);
-        let unread = Unread::of(&if_lost.now);
+        let unread = MissingInput::of(&if_lost.now);
         let (opening, other) = opening(&if_lost.down, unread);
         let result = match databases.len() {
             0 if if_lost.unknown.is_empty() => {

@@ -47,7 +47,7 @@ pub(crate) use decision::{decision_text, recorded_text};
 pub(crate) use drain::drain_text;
 pub(crate) use figures::csv;
 pub(crate) use fix::{Fix, fixes_outline, fixes_text};
-pub(crate) use headline::Unread;
+pub(crate) use headline::MissingInput;
 pub use headline::headline;
 pub use invocation::Invocation;
 pub(crate) use junit::junit;

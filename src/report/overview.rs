@@ -97,7 +97,7 @@ impl Overview<'_> {
         let mut assumptions = Assumptions::default();
         for group in &self.report.groups {
             let basis = &group.basis;
-            let guess = basis.guess.as_ref().filter(|_| basis.engine.is_some());
+            let guess = if basis.engine.is_some() { basis.guess.as_ref() } else { None };
             if let Some(text) = guess.or(basis.assumed_copies.as_ref()) {
                 assumptions.add(format!("{}/{}", group.namespace, group.cluster), text);
                 assumptions.can_ask |= basis.can_ask;

@@ -114,7 +114,10 @@ impl<'a> SimulationView<'a> {
     pub(crate) fn maps_text(&self, most: usize, screen: &Screen) -> String {
         let worst = grouped(self.worst_first(), |part| &part.name);
         let names = Vec::from_iter(worst.iter().take(most).map(|same| &same[0].name));
-        let maps = self.maps().filter(|_| !names.is_empty()).map(|(row, map)| {
+        if names.is_empty() {
+            return String::new();
+        }
+        let maps = self.maps().map(|(row, map)| {
             let find = |name: &&String| map.databases.iter().find(|it| it.name == **name);
             let rows: Vec<&Database> = names.iter().filter_map(find).collect();
             (plain(&row.name), grid(map, &row.summary.health, &rows, screen))
@@ -127,7 +130,7 @@ impl<'a> SimulationView<'a> {
         }
         let shown = BTreeSet::from_iter(names.iter().map(|name| database(name))).len();
         match self.report.summary.databases.saturating_sub(shown) {
-            hidden if hidden == 0 || shown == 0 => text,
+            0 => text,
             hidden => text + &format!("… and {hidden} more; --output html has them all.\n"),
         }
     }
@@ -170,7 +173,9 @@ impl<'a> SimulationView<'a> {
             let is_main = row.name == self.report.strategy;
             worst_first(map, health).into_iter().map(move |database| {
                 let rating = health.rating(map, database);
-                // A cut map must not hide where the strategy in question loses.
+                // A map may have room for only the first few databases. So those that are at risk
+                // or worse with the main strategy come first, even if a strategy that it is
+                // compared with leaves other databases in a worse state.
                 ((!is_main || rating > Rating::AtRisk, rating), database)
             })
         });

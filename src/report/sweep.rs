@@ -58,7 +58,7 @@ impl<'a> SweepView<'a> {
     }
 
     pub(crate) fn verdict(&self) -> String {
-        verdict::of_hours(&self.series)
+        verdict::timeline_verdict(&self.series)
             .or_else(|| verdict::of_placement(&self.series, None))
             .unwrap_or_else(|| "These are the results of all seeds.".to_owned())
     }

@@ -160,7 +160,8 @@ fn stuck(report: &TimelineReport) -> Vec<&String> {
 fn advice<'a>(report: &TimelineReport, plan: Option<&'a str>) -> Option<(&'static str, &'a str)> {
     let advice =
         "No scheduler moves a volume. To see the moves that would make your databases safe:";
-    Some((advice, plan.filter(|_| !stuck(report).is_empty())?))
+    let plan = plan?;
+    if stuck(report).is_empty() { None } else { Some((advice, plan)) }
 }
 
 /// What the timeline assumes, and which databases no strategy helps.
@@ -246,9 +247,8 @@ pub(crate) fn page(
 
 pub(crate) fn headline(report: &TimelineReport) -> String {
     let has_databases = report.compare.iter().any(|row| row.times.database_seconds > 0);
-    verdict::of_hours(&series(report))
-        .filter(|_| has_databases)
-        .unwrap_or_else(|| "The cluster has no databases in this timeline.".to_owned())
+    let verdict = if has_databases { verdict::timeline_verdict(&series(report)) } else { None };
+    verdict.unwrap_or_else(|| "The cluster has no databases in this timeline.".to_owned())
         + &drains_given_up(report)
 }
 

@@ -158,9 +158,9 @@ impl<'a> Topic<'a> {
             Subject::Pod => format!("pod{plural} {}", all_of(&subjects, named.max(1))),
             Subject::Object => all_of(&subjects, named.max(1)),
         };
-        let verb = match verb.split_once(' ').filter(|_| subjects.len() != 1) {
-            Some(("is", rest)) => format!("are {rest}"),
-            Some(("has", rest)) => format!("have {rest}"),
+        let verb = match verb.split_once(' ') {
+            Some(("is", rest)) if subjects.len() != 1 => format!("are {rest}"),
+            Some(("has", rest)) if subjects.len() != 1 => format!("have {rest}"),
             _ => verb.to_owned(),
         };
         let failures = distinct(self.entries.iter().flat_map(|entry| &entry.gist.failures));
@@ -277,7 +277,7 @@ impl<'a> Topic<'a> {
         let is_one = self.objects() == 1;
         let mut ways = grouped(self.entries.iter().copied(), |entry| {
             let is_own = is_one || entry.steps.iter().any(Step::is_move);
-            let field = entry.gist.field.as_deref().filter(|_| !is_own);
+            let field = if is_own { None } else { entry.gist.field.as_deref() };
             field.map_or_else(|| fix_words(entry), str::to_owned)
         });
         ways.sort_by_key(|way| Reverse(way.len()));
@@ -288,7 +288,9 @@ impl<'a> Topic<'a> {
         let first = self.first();
         let objects = self.objects();
         let mut ways = self.ways();
-        let more = |own: &Entry| match first.overview.clone().filter(|_| objects > 1) {
+        // One command for all replaces those of the examples.
+        let overview = if objects > 1 { first.overview.clone() } else { None };
+        let more = |own: &Entry| match overview.clone() {
             None if own.advice.has(Label::More) && !own.advice.has(Label::Run) => {
                 own.advice.only(&[Label::More])
             }
@@ -299,7 +301,9 @@ impl<'a> Topic<'a> {
             let risks = self.entries.iter().map(|entry| entry.advice.only(&[Label::Risk]));
             return first.advice.clone().united(&united(risks));
         }
-        if let Some(moves) = self.moves().filter(|_| size == Size::Short || ways.len() > most) {
+        if (size == Size::Short || ways.len() > most)
+            && let Some(moves) = self.moves()
+        {
             return moves.then(&more(first));
         }
         if objects > 1
@@ -315,8 +319,6 @@ impl<'a> Topic<'a> {
             ways.sort_by_key(|way| !way.iter().any(|entry| entry.advice.has(Label::Risk)));
         }
         let left_out = ways.split_off(most.min(ways.len()));
-        // One command for all replaces those of the examples.
-        let overview = first.overview.clone().filter(|_| objects > 1);
         let mut words = vec![Label::Cause, Label::Fix, Label::Risk, Label::Or];
         words.extend(overview.is_none().then_some(Label::More));
         let examples = ways.iter().fold(Card::untitled(), |card, way| {
@@ -334,7 +336,7 @@ impl<'a> Topic<'a> {
                 _ => lines.introduced(&format!("For example, for {names}:")),
             })
         });
-        let next = left_out.first().filter(|_| !examples.has(Label::More));
+        let next = if examples.has(Label::More) { None } else { left_out.first() };
         examples.command(Label::More, overview.or_else(|| next?[0].details.clone()))
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::card::{Card, Depth};
 use super::entry::Entry;
-use super::headline::Unread;
+use super::headline::MissingInput;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::topic::grouped;
@@ -20,7 +20,7 @@ use crate::steps::{Action, Label, Step, summary};
 /// All that is wrong now.
 #[derive(Default)]
 pub(crate) struct Troubles<'a> {
-    pub unread: Option<Unread<'a>>,
+    pub unread: Option<MissingInput<'a>>,
     pub stopped: &'a [StoppedDatabase],
     pub without_primary: &'a [Finding],
     pub missing: &'a [MissingPods],
@@ -38,7 +38,7 @@ impl Troubles<'_> {
         let missing = self.missing.iter().map(|missing| missing_pods(missing, call));
         let entries = leaderless.chain(missing).chain(self.entries_of_pods(call)).collect();
 
-        let unread = self.unread.map(Unread::sentences).unwrap_or_default();
+        let unread = self.unread.map(MissingInput::sentences).unwrap_or_default();
         let unread = String::from_iter(unread.iter().map(|it| screen.headline(it)));
         let leaderless = self.without_primary.iter().flat_map(|it| &it.gist.databases);
         let leaderless = all_of(grouped(leaderless, |it| *it).iter().map(|it| it[0]), NAMED_MAX);
@@ -94,7 +94,7 @@ impl Troubles<'_> {
         // The advice for a node that is down is that of its most urgent pod.
         let mut first_on: BTreeMap<&Str, &Explanation> = BTreeMap::new();
         let entries = pods.into_iter().map(|pod| {
-            let node = pod.node.as_ref().filter(|_| pod.is_stuck());
+            let node = if pod.is_stuck() { pod.node.as_ref() } else { None };
             entry(pod, node.map_or(pod, |node| first_on.entry(node).or_insert(pod)), call)
         });
         // A pod that has a card of its own leads to its details.
@@ -140,7 +140,7 @@ fn missing_pods(missing: &MissingPods, call: &Invocation) -> Entry {
 /// The entry of `pod`, with the advice for `advised`.
 fn entry(pod: &Explanation, advised: &Explanation, call: &Invocation) -> Entry {
     let change = advised.unblock.first();
-    let node = pod.node.clone().filter(|_| pod.is_stuck());
+    let node = if pod.is_stuck() { pod.node.clone() } else { None };
     let (effect, cause) = match (&pod.down_zone, pod.down) {
         (Some(zone), _) => (Effect::InDownZone, format!("zone {zone} is down")),
         _ if pod.is_stuck() => (Effect::Stuck, "their nodes are not ready, or are gone".to_owned()),

@@ -7,7 +7,7 @@ use super::drain::{
     doubts, steps_text, unknown_budgets_text, unknown_returns, unknown_stops, unless,
 };
 use super::entry::Entry;
-use super::headline::{Unread, down_nodes, opening};
+use super::headline::{MissingInput, down_nodes, opening};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::triage::{LINES_MAX, Material};
@@ -32,7 +32,7 @@ pub(crate) fn upgrade_text(
         Some(replacement) if replacement.is_worse_than(report) => (replacement, Some(report)),
         replacement => (report, replacement),
     };
-    let (opening, other) = opening(&report.now.down, Unread::of(&report.now));
+    let (opening, other) = opening(&report.now.down, MissingInput::of(&report.now));
     let effects = |it: &UpgradeReport| effects(it, other);
     let hangs = first.outcome != Ending::Finishes;
     let down = if hangs { down_nodes(&report.now, call) } else { String::new() };
@@ -149,7 +149,7 @@ fn outcome(report: &UpgradeReport, is_contrast: bool) -> String {
         Ending::Hangs => "would hang",
     };
     let nodes = counted(report.nodes, "node") + if report.nodes > 1 { " in turn" } else { "" };
-    let platform = report.replacing_platform.filter(|_| report.replace);
+    let platform = if report.replace { report.replacing_platform } else { None };
     let platform = platform.map(|name| format!(", as {name} does,")).unwrap_or_default();
     format!("{how} {nodes}{platform} {outcome}.")
 }
@@ -249,8 +249,8 @@ fn entry(
     let mut entry = Entry { places, changed_by, can_wait: is_down, ..entry };
     if accepted.is_none() {
         entry = entry.advised(steps, group, call);
-        let more =
-            obstacle.command.as_ref().filter(|_| steps.iter().all(|it| it.commands.is_empty()));
+        let has_commands = steps.iter().any(|it| !it.commands.is_empty());
+        let more = if has_commands { None } else { obstacle.command.as_ref() };
         entry.advice = entry.advice.command(Label::More, more.map(|command| call.line(command)));
     }
     entry

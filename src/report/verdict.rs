@@ -110,7 +110,7 @@ fn deciding(all: &[Series]) -> Option<(&'static str, &'static str)> {
 }
 
 /// The verdict of a timeline. None if the figures have no hours.
-pub(super) fn of_hours(all: &[Series]) -> Option<String> {
+pub(super) fn timeline_verdict(all: &[Series]) -> Option<String> {
     let (who, _) = hours(all)?;
     let (figure, state) = deciding(all)?;
     let first = |hours: &str| format!("added up, {who} would be {state} for {hours} hours");
@@ -169,7 +169,10 @@ pub(super) fn of_luck(all: &[Series]) -> Option<String> {
 
 /// Says whose hours differ from those of the lead by more than luck.
 fn noise(all: &[Series]) -> Option<String> {
-    let (figure, _) = deciding(all).filter(|_| all[0].runs.len() > 1)?;
+    let (figure, _) = deciding(all)?;
+    if all[0].runs.len() <= 1 {
+        return None;
+    }
     let readings = medians(all, figure);
     let name = lead(all.iter().map(|series| &*series.name));
     let (own, reading) = all.iter().zip(&readings).find(|(series, _)| series.name == name)?;

@@ -119,11 +119,14 @@ pub(super) fn first_advice(report: &Explanation, call: &Invocation) -> Card {
 /// Adds what to do, with its warning before its commands.
 fn help(mut card: Card, mut label: Label, change: &SuggestedChange, call: &Invocation) -> Card {
     let steps = change.advice();
-    if let Some(first) = change.first_choice.as_ref().filter(|_| !change.steps.is_empty()) {
+    if !change.steps.is_empty()
+        && let Some(first) = &change.first_choice
+    {
         card = card.say(std::mem::replace(&mut label, Label::Or), first);
     }
     // A plugin from another crate gives its command as text.
-    let text = change.command.clone().filter(|_| steps.iter().all(|it| it.commands.is_empty()));
+    let has_commands = steps.iter().any(|it| !it.commands.is_empty());
+    let text = if has_commands { None } else { change.command.clone() };
     card.fix(label, &steps, Depth::Commands, call).command(Label::Run, text)
 }
 
@@ -144,19 +147,25 @@ impl Detail<'_> {
         }
         text += &warnings(std::slice::from_ref(report), usize::MAX, screen);
         if report.node.is_none() || report.down.is_some() {
-            let others = report.unblock.iter().skip(1).filter(|_| report.node.is_none());
-            let card = facts(report).then(&first_advice(report, call));
-            let card = others.fold(card, |card, it| help(card, Label::Or, it, call));
+            let mut card = facts(report).then(&first_advice(report, call));
+            if report.node.is_none() {
+                for other in report.unblock.iter().skip(1) {
+                    card = help(card, Label::Or, other, call);
+                }
+            }
             text += card::text([&card], call, screen).trim_start();
         }
         if let Some(node) = &report.node {
-            let reason = report.unblock.first().filter(|_| report.feasible == 0);
-            let reason = reason.filter(|_| report.down.is_none());
-            let reason = reason.map_or_else(String::new, |it| format!(" {}", sentence(&it.cause)));
+            let reason = match report.unblock.first() {
+                Some(first) if report.feasible == 0 && report.down.is_none() => {
+                    format!(" {}", sentence(&first.cause))
+                }
+                _ => String::new(),
+            };
             let Explanation { feasible, nodes, .. } = report;
             let fits = format!("A new pod like it would fit on {feasible} of {nodes} nodes");
             let fits = format!("Pod {} is on node {node}. {fits}.{reason}", name(report));
-            let taken = report.taken.as_ref().filter(|_| report.feasible > 0);
+            let taken = if report.feasible > 0 { report.taken.as_ref() } else { None };
             let taken = taken.map(|taken| format!(" {}", sentence(&have(taken))));
             text += &screen.wrap("", &call.nodes.in_sentence(&(fits + &taken.unwrap_or_default())));
         }

@@ -62,7 +62,7 @@ impl Acceptances {
                 None => snapshot.groups().with_owners(&group.pods.absence.as_ref()?.asker),
             };
             owners.into_iter().find_map(|owner| {
-                let named = of_set(&owner.name).filter(|_| is_by_image);
+                let named = if is_by_image { of_set(&owner.name) } else { None };
                 annotation(&owner.kind, &owner.name).or(named)
             })
         })

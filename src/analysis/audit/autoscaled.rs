@@ -58,7 +58,10 @@ pub(super) fn finding<'a>(
     let mut asked =
         groups.iter().filter(|it| it.key.database() == database && can_be_protected(it));
     let (group, member) = asked.find_map(|group| Some((group, without_rule(group)?)))?;
-    let level = replay.domains.level(HOST).filter(|_| is_autoscaled(question))?;
+    let level = replay.domains.level(HOST)?;
+    if !is_autoscaled(question) {
+        return None;
+    }
 
     let shares_host = |one: &&Member| others(group, one).any(|other| other.node == one.node);
     let remedy = if let Err(down) = members_are_up(replay.view, group, None, &BTreeSet::new()) {

@@ -82,8 +82,11 @@ pub(super) fn engine(group: &GroupStanding<'_>) -> Option<&'static Engine> {
 /// with facts. Returns false if no query can confirm the quorum rule (a plain replicated Redis only
 /// names its primary), if the database has answered already, or if asking it has failed.
 pub(crate) fn can_ask(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
+    if group.definition.terms.is_answered {
+        return false;
+    }
     let groups = view.snapshot().groups();
-    let pod = group.pods.voters().next().filter(|_| !group.definition.terms.is_answered);
+    let pod = group.pods.voters().next();
     let mut questions = pod.into_iter().flat_map(|it| groups.questions(&group.key, &it.pod));
     groups.failure_of_asking(&group.key).is_none()
         && questions.any(|(question, _)| question.settles_assumptions())

@@ -372,9 +372,10 @@ pub(super) fn findings(
         let most = several.iter().map(|blocked| blocked.pods.len()).max().unwrap_or(0);
         let covering = pods().flat_map(|pod| budgets.of_pod(&pod.uid));
         let covering = covering.map(|place| &budgets.get(*place).object.metadata);
-        let real = nodes.clone().filter(|_| !remedies.snapshot.has_example_nodes());
-        let gist = Gist::of_object(Effect::BlocksDrain, &first.drain.blocked_by);
-        let gist = Gist { nodes: real.cloned().collect(), ..gist };
+        let mut gist = Gist::of_object(Effect::BlocksDrain, &first.drain.blocked_by);
+        if !remedies.snapshot.has_example_nodes() {
+            gist.nodes = nodes.clone().cloned().collect();
+        }
         let finding = Finding {
             places: remedies.places_of_pods(covering, pods()),
             changed_by,

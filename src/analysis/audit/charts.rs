@@ -50,11 +50,11 @@ impl Chart {
     /// Returns the warning that a Helm upgrade undoes the change, if a chart owns the object. If
     /// `field` is a value of the chart, the warning names it.
     pub(super) fn note(self, field: Option<&str>) -> Option<String> {
-        self.is_owner.then(|| match field.filter(|_| self.has_values) {
-            Some(value) => format!(
+        self.is_owner.then(|| match field {
+            Some(value) if self.has_values => format!(
                 "also set {value} in the values of its Helm chart, or the next upgrade undoes this"
             ),
-            None => UNDONE.to_owned(),
+            _ => UNDONE.to_owned(),
         })
     }
 }

@@ -58,7 +58,7 @@ pub(super) fn weakness(
         // The budgets of an operator can select its pods by roles that they do not have yet.
         let has_one = |pod: &Arc<PodInfo>| {
             let mut owners = snapshot.groups().owners(pod).into_iter();
-            owners.any(|owner| budgets.has_idle_of(&pod.key.namespace, owner))
+            owners.any(|owner| budgets.has_idle_budget_owned_by(&pod.key.namespace, owner))
         };
         // A budget for the primary selects no pod while there is none, and may have no owner.
         // Databases that serve without a primary must not hide behind another idle budget.
@@ -141,7 +141,9 @@ fn new_budget(
     let selector = exact_selector(remedies.snapshot, &first.definition, &pods);
     let step = if groups.iter().any(|group| has_budgets_of_operator(group)) {
         Step::manual(BUDGETS_OF_OPERATOR)
-    } else if let Some(selector) = selector.filter(|_| pods.iter().all(is_plain)) {
+    } else if let Some(selector) = selector
+        && pods.iter().all(is_plain)
+    {
         let create =
             Command::kubectl("create poddisruptionbudget").namespace(namespace).operand(cluster);
         Step::patch(text, create.flag("--selector", selector).flag("--max-unavailable", 1))

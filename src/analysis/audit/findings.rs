@@ -325,8 +325,11 @@ impl<'a> Findings<'a> {
 
     fn add_declared(&mut self, group: &GroupStanding<'_>, crowded: &[Stop<'_>]) {
         let declared = crowded.iter().filter(|stop| {
-            let domain = self.domains.declared(stop.domain).filter(|_| stop.level == DECLARED);
-            domain.is_some_and(|domain| !self.kills_all(&domain.hosts))
+            stop.level == DECLARED
+                && self
+                    .domains
+                    .declared(stop.domain)
+                    .is_some_and(|domain| !self.kills_all(&domain.hosts))
         });
         let stops: Vec<Stop<'_>> = declared.copied().collect();
         let Some(first) = stops.first().and_then(|it| self.domains.declared(it.domain)) else {
@@ -398,7 +401,7 @@ impl<'a> Findings<'a> {
         };
         let cause = with_warning(crowding, self.held(group, deadly).as_deref());
         // The widest level mends the others too, but the user may not have an example level.
-        let widest = others.last().filter(|_| !self.view.snapshot().has_example_nodes());
+        let widest = if self.view.snapshot().has_example_nodes() { None } else { others.last() };
         let remedy = self.separation(group, widest.unwrap_or(first).level);
         let severity = Severity::of_failure(&first.level.key);
         let finding =
@@ -435,7 +438,10 @@ impl<'a> Findings<'a> {
         // before the steps that move members.
         let terms = &group.definition.terms;
         let is_guess = terms.subset.is_some() && !terms.is_answered;
-        let Some(advice) = terms.advice.filter(|_| is_guess) else { return remedy };
+        if !is_guess {
+            return remedy;
+        }
+        let Some(advice) = terms.advice else { return remedy };
         let steps = [vec![Step::manual(advice)], remedy.steps.clone()].concat();
         remedy.with_steps(steps)
     }

@@ -140,13 +140,15 @@ pub(super) fn finding(
     group: &GroupStanding<'_>,
     spread: &BTreeMap<Str, Spread>,
 ) -> Option<Finding> {
-    let lucky = group.spread_levels().filter(|level| {
+    if group.is_stateless_guess() {
+        return None;
+    }
+    let mut lucky = group.spread_levels().filter(|level| {
         level.lost_by.is_empty()
             && spread.get(&level.key).is_some_and(|spread| *spread != Spread::Guaranteed)
     });
     // With made-up example nodes, report the narrowest level: every real cluster has hosts, but it
     // may have no zones.
-    let mut lucky = lucky.filter(|_| !group.is_stateless_guess());
     let is_example = remedies.snapshot.gaps.has_example_nodes;
     let level = &if is_example { lucky.last() } else { lucky.next() }?.key;
     let name = words::name(remedies.snapshot, &group.key);

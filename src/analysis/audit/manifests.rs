@@ -59,9 +59,13 @@ impl Remedies<'_> {
     pub(super) fn places(&self, group: &GroupStanding<'_>, edited: Option<&str>) -> Vec<Place> {
         let mut objects = Vec::from_iter(group.pods.pods().flat_map(|pod| self.owners(pod)));
         // The pods of a Kafka belong to its node pools.
-        let kinds = self.preset(group).filter(|_| !group.pods.is_entry_point());
-        let kinds = kinds.into_iter().flat_map(|preset| preset.owner_kinds());
-        objects.extend(kinds.map(|it| [it.kind.to_string(), group.key.cluster.to_string()]));
+        if !group.pods.is_entry_point()
+            && let Some(preset) = self.preset(group)
+        {
+            for it in preset.owner_kinds() {
+                objects.push([it.kind.to_string(), group.key.cluster.to_string()]);
+            }
+        }
         objects.sort_by_key(|object| edited != Some(&object.join(" ")));
         self.places_of(&group.key.namespace, objects)
     }

@@ -51,5 +51,5 @@ pub(crate) fn helpful_volume(
     let without_claims = PodInfo { volumes: Arc::default(), ..pod.clone() };
     let feasible = replay.feasible(&without_claims, view).into_iter();
     let open: NodeSet = feasible.filter(|node| wanted.contains(*node)).collect();
-    missing_volume(view, pod, &open).filter(|_| !open.is_empty())
+    if open.is_empty() { None } else { missing_volume(view, pod, &open) }
 }

@@ -57,7 +57,9 @@ impl Target {
         };
         // A Deployment would undo a change to its ReplicaSet.
         let deployment = member.and_then(|member| member.pod.deployment());
-        if let Some(name) = deployment.filter(|_| &**kind == "ReplicaSet") {
+        if &**kind == "ReplicaSet"
+            && let Some(name) = deployment
+        {
             return object(APPS, &"Deployment".into(), &name.into());
         }
         // Prefer the member's owner references to the preset, because labels and API groups change

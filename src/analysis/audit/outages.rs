@@ -58,7 +58,7 @@ pub(super) fn finding(
         && group.pods.waiting.values().any(|pod| StaleReplica::of(view, pod).is_none());
     let place = if is_first { 0 } else { steps.len() };
     steps.splice(place..place, is_short.then(missing));
-    let urgent = repair_operator(group).filter(|_| group.gaps.contains(&Gap::NoPrimary));
+    let urgent = if group.gaps.contains(&Gap::NoPrimary) { repair_operator(group) } else { None };
 
     let name = words::name(view.snapshot(), &group.key);
     let (severity, effect, title, impact) = consequence(&name, group, &replay.domains);

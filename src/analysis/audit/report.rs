@@ -540,8 +540,10 @@ impl HostPairs {
 impl PrimaryReport {
     fn of(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Self> {
         // A group of masters, as in a Redis Cluster, has no single primary, so none is reported.
-        let mut primaries = group.pods.primaries().filter(|_| !view.snapshot().has_example_nodes());
-        let first = primaries.next().filter(|_| group.rule != Rule::MastersMajority)?;
+        if view.snapshot().has_example_nodes() || group.rule == Rule::MastersMajority {
+            return None;
+        }
+        let first = group.pods.primaries().next()?;
         Some(Self {
             pod: first.pod.key.name.clone(),
             node: view.nodes().name(first.node).clone(),

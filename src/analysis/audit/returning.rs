@@ -64,6 +64,6 @@ fn home(view: &View<'_>, pod: &PodInfo, level: &LevelDomains) -> Option<Domain> 
             .flat_map(|domain| column.nodes(domain))
             .map(|node| level.domain(*node));
         let first = domains.next()?;
-        first.filter(|_| domains.all(|domain| domain == first))
+        if domains.all(|domain| domain == first) { first } else { None }
     })
 }

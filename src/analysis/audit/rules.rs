@@ -80,7 +80,8 @@ impl Remedies<'_> {
             return vec![RuleChange { is_correction: true, ..rule(change, true) }];
         }
 
-        if let Some(value) = self.scheduler_field(group, fields, target).filter(|_| self.has_leader)
+        if self.has_leader
+            && let Some(value) = self.scheduler_field(group, fields, target)
         {
             let field = chart.field(&value, STATEFUL_SET_SCHEDULER);
             let text = format!("set {field} to {OURS} in the {target}");
@@ -90,9 +91,12 @@ impl Remedies<'_> {
         }
 
         let own = Setting::plain(STATEFUL_SET_SPREAD);
-        let own = Some(&own).filter(|_| preset.is_none() && target.is_stateful_set());
+        let own = if preset.is_none() && target.is_stateful_set() { Some(&own) } else { None };
         // Without labels, a constraint would count all pods of the namespace.
-        let Some(spread) = fields.spread.as_ref().or(own).filter(|_| !labels.is_empty()) else {
+        if labels.is_empty() {
+            return Vec::new();
+        }
+        let Some(spread) = fields.spread.as_ref().or(own) else {
             return Vec::new();
         };
         let strengths: &[bool] = match declared {
@@ -131,15 +135,15 @@ impl Remedies<'_> {
         // Offer no patch if the pods have required anti-affinity terms, because it would replace
         // them.
         let has_terms = !member.pod.template.terms.required_anti_affinity.is_empty();
-        let remedy = match own.or(fields.anti_affinity.as_deref()).filter(|_| !has_terms) {
-            Some(field) => {
+        let remedy = match own.or(fields.anti_affinity.as_deref()) {
+            Some(field) if !has_terms => {
                 let field: Str = format!("{field}.{REQUIRED}").into();
                 let is_patch = fields.is_patchable(&field);
                 let text = if is_patch { text } else { format!("{text}, in {field}: {terms}") };
                 let command = command(target, fields, &field, &terms, false);
                 changed(target, &field, text, command, Some(terms))
             }
-            None => format!(
+            _ => format!(
                 "{text}, or to the settings of its operator. The podAntiAffinity of the pods has \
                  to require {terms}"
             )

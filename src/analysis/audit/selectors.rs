@@ -28,8 +28,10 @@ pub(super) fn correct(
     note: Option<String>,
 ) -> (Remedy, Option<Value>) {
     // An empty selector would match all pods of the namespace.
-    let spec = spec.filter(|_| !labels.is_empty());
-    let corrected = spec.and_then(|spec| corrected(spec, wrong, labels));
+    let corrected = match spec {
+        Some(spec) if !labels.is_empty() => corrected(spec, wrong, labels),
+        _ => None,
+    };
     let rule = match corrected {
         Some((SPREAD, _)) => "topology spread constraint",
         _ => "anti-affinity",
@@ -40,7 +42,8 @@ pub(super) fn correct(
     };
     let text = format!("correct the {rule} in the {target}");
     let explained = |remedy: Remedy| remedy.adding(Label::Fix, [why].into_iter().chain(note));
-    let Some((field, value)) = corrected.filter(|_| target.is_stateful_set()) else {
+    let patchable = if target.is_stateful_set() { corrected } else { None };
+    let Some((field, value)) = patchable else {
         let hints = target.guards().into_iter().chain(target.edit()).collect();
         let step = Step::new(Action::Manual { hints }, text);
         return (explained(Remedy { resource: Some(target.to_string()), ..step.into() }), None);

@@ -153,8 +153,11 @@ impl<'s> Separation<'s, '_> {
 
     fn rack_rule(&self, end: &Progress, first: &Member) -> Option<RuleChange> {
         let group = self.group;
+        if group.units.kind != UnitKind::Racks {
+            return None;
+        }
         let fields = group.definition.remedy.of(&first.pod.labels);
-        let field = fields.racks.as_ref().filter(|_| group.units.kind == UnitKind::Racks)?;
+        let field = fields.racks.as_ref()?;
         let preset = self.remedies.preset(group);
         let target = Target::of(self.remedies.snapshot, group, preset, fields, Some(first));
         let remedy = racks::keep_apart(&self.standing(end)?, self.level, field, &target);

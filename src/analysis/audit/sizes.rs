@@ -70,7 +70,7 @@ impl Remedies<'_> {
             )
             .into();
         }
-        let spread = copies.filter(|_| is_aware).unwrap_or(size);
+        let spread = if is_aware { copies.unwrap_or(size) } else { size };
         let needed = spread.div_ceil(group.units.tolerance.max(1));
         let missing = needed.saturating_sub(domains);
         let more = words::levels(level, missing).replacen(' ', " more ", 1);
@@ -82,15 +82,16 @@ impl Remedies<'_> {
         let nodes = Remedy::from(format!("add {nodes}{more}{labels} ({needed} in all)"))
             .adding(Label::Fix, rule)
             .adding(Label::Risk, is_bound.then_some(BOUND_VOLUMES));
-        let engine = basis::engine(group).and_then(|engine| engine.awareness);
-        let awareness = engine.filter(|_| !is_aware && copies.is_some_and(|it| it <= domains));
+        let awareness = basis::engine(group).and_then(|engine| engine.awareness);
         let remedy = match awareness {
-            Some(how) => Remedy::from(format!(
-                "let the database keep its copies apart: {how}. Once it does, set \
+            Some(how) if !is_aware && copies.is_some_and(|it| it <= domains) => {
+                Remedy::from(format!(
+                    "let the database keep its copies apart: {how}. Once it does, set \
                  spec.copiesApartBy: {level} in a PlacementPolicy"
-            ))
-            .adding(Label::Or, [nodes.text]),
-            None => nodes,
+                ))
+                .adding(Label::Or, [nodes.text])
+            }
+            _ => nodes,
         };
         let mut sizes = self.fitting_sizes(group, domains);
         let Some(most) = sizes.pop() else { return remedy };
@@ -236,8 +237,10 @@ impl Remedies<'_> {
         let mut parts =
             self.snapshot.groups().of_database(&group.key.namespace, &group.key.cluster);
         let has_single = parts.any(|(_, part)| part.voters().count() + part.waiting.len() == 1);
-        let how =
-            owned.how_if_single.as_ref().filter(|_| has_single || stops).or(owned.how.as_ref());
+        let how = match &owned.how_if_single {
+            Some(how) if has_single || stops => Some(how),
+            _ => owned.how.as_ref(),
+        };
         let cost = if stops { "accept downtime: " } else { "" };
         let options = setting.into_iter().chain(how.map(ToString::to_string));
         let mut options = options.map(|option| format!("{cost}{option}"));
@@ -324,6 +327,8 @@ fn smallest_entry<'a>(group: &'a GroupStanding<'_>) -> Option<(&'a Str, u32)> {
     for member in group.pods.voters() {
         *entries.entry(member.pod.labels.get(label)?).or_default() += 1;
     }
-    let is_one = entries.len() == 1;
-    entries.into_iter().min_by_key(|(_, members)| *members).filter(|_| !is_one)
+    if entries.len() == 1 {
+        return None;
+    }
+    entries.into_iter().min_by_key(|(_, members)| *members)
 }

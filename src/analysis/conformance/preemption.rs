@@ -50,7 +50,7 @@ impl ComparedPreemption {
             (one.node.index(), (names.collect(), one.violations))
         });
         Self {
-            message: message.filter(|_| nominated.len() == 1),
+            message: if nominated.len() == 1 { message } else { None },
             candidates: all.collect(),
             nominated,
             clears_nomination: false,

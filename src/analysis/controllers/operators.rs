@@ -59,7 +59,9 @@ impl DrainProgress<'_> {
         let budget = own.definition.remedy.of(&pod.labels).budget.as_ref()?;
         let group = self.view.group(&own.key);
         let others = || group.voters().filter(|member| member.pod.uid != pod.uid);
-        others().next().filter(|_| budget.moves_primary)?;
+        if !budget.moves_primary || others().next().is_none() {
+            return None;
+        }
         if self.promoters.of(&own.definition).is_some_and(|operator| operator.nodes.is_empty()) {
             return Some(NoSwitchover::OperatorDown);
         }

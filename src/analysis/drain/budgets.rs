@@ -62,7 +62,11 @@ impl<'a> BudgetIndex<'a> {
     }
 
     /// Whether this custom resource owns a budget that covers no pod.
-    pub(crate) fn has_idle_of(&self, namespace: &str, owner: &api::OwnerReference) -> bool {
+    pub(crate) fn has_idle_budget_owned_by(
+        &self,
+        namespace: &str,
+        owner: &api::OwnerReference,
+    ) -> bool {
         let is_same = |it: &api::OwnerReference| it.kind == owner.kind && it.name == owner.name;
         let mut idle = self.all.iter().filter(|it| it.covered == 0);
         idle.any(|it| {

@@ -52,10 +52,10 @@ impl<'a> LonghornCopies<'a> {
         let mut copies = Self::default();
         for volume in volumes {
             let count = most.min(volume.longhorn_copies.unwrap_or(0) as usize);
-            let sole = || nodes.first().copied().filter(|_| most == 1);
-            match only_node(view, volume).or_else(sole).filter(|_| count == 1) {
-                Some(node) => copies.last.entry(node).or_default().push(volume),
-                None => copies.unlocated.push((volume, count)),
+            let sole = || if most == 1 { nodes.first().copied() } else { None };
+            match only_node(view, volume).or_else(sole) {
+                Some(node) if count == 1 => copies.last.entry(node).or_default().push(volume),
+                _ => copies.unlocated.push((volume, count)),
             }
         }
         copies
@@ -103,7 +103,8 @@ fn only_node(view: &View<'_>, volume: &VolumeInfo) -> Option<NodeIndex> {
     let column = view.topology(key);
     let domains = values.iter().filter_map(|value| column.find(value));
     let mut nodes = domains.flat_map(|domain| column.nodes(domain));
-    nodes.next().copied().filter(|_| nodes.next().is_none())
+    let first = *nodes.next()?;
+    if nodes.next().is_none() { Some(first) } else { None }
 }
 
 /// Lists volumes for a message, by the names of their claims. Returns None if there are no volumes.

@@ -146,7 +146,9 @@ pub(super) fn unblock(
         (*impact, !is_safest, Reverse(change.nodes), is_detour, change.change.clone())
     };
     found.sort_by_cached_key(order);
-    if let Some((_, first)) = found.first().filter(|_| feasible.is_empty()) {
+    if feasible.is_empty()
+        && let Some((_, first)) = found.first()
+    {
         let update =
             updates::surge(question, pod).or_else(|| rollback::change(question, pod, &first.cause));
         found.extend(update.map(|change| (Impact::Update, change.checked(question, replay))));
@@ -204,7 +206,9 @@ fn join_alternatives(found: &mut Vec<(Impact, SuggestedChange)>) {
         .iter()
         .position(|(impact, change)| *impact == Impact::OtherPods && change.cause == first.cause);
 
-    if let Some(position) = moving.filter(|_| first.command.is_none()) {
+    if first.command.is_none()
+        && let Some(position) = moving
+    {
         let (_, moving) = found.remove(position);
         found[0].1 = moving.second_to(found[0].1.change.clone());
     }
@@ -300,7 +304,9 @@ fn proposals(
 
     let mut found = ask(nodes);
     let search = found.iter_mut().find(|proposal| is_search_for_room(proposal));
-    if let Some(search) = search.filter(|_| verdict.plugin == "NodeResourcesFit") {
+    if verdict.plugin == "NodeResourcesFit"
+        && let Some(search) = search
+    {
         let full = full.take();
         let node = full.into_iter().find(|node| room::can_be_freed(question, pod, *node, replay));
         let there = node.and_then(|node| ask(&[node].into_iter().collect()).into_iter().next());

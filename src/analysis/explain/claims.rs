@@ -97,7 +97,9 @@ fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}},
     });
     let mut what = size;
-    if let Some(class) = class.filter(|_| default.is_none()) {
+    if default.is_none()
+        && let Some(class) = class
+    {
         manifest["spec"]["storageClassName"] = json!(class);
         what += &format!(" of class {class}");
     }

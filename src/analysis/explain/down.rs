@@ -45,7 +45,9 @@ pub(super) fn changes(
     if let Some(held) = lost_attachment(question, pod).or_else(held) {
         return vec![held];
     }
-    if let Some(missing) = missing_driver(question.view, pod, node).filter(|_| pod.starting) {
+    if pod.starting
+        && let Some(missing) = missing_driver(question.view, pod, node)
+    {
         return vec![missing, plain];
     }
     if !pod.starting {
@@ -162,15 +164,15 @@ fn why_not_ready(question: &ExplainQuestion<'_>, pod: &PodInfo) -> String {
         event.is_rejection()
             && (&object.namespace, &object.name) == (&pod.key.namespace, &pod.key.name)
     });
-    match (question.pod.waiting_container(), rejection.filter(|_| !has_report)) {
+    match (question.pod.waiting_container(), rejection) {
         (Some((name, reason)), _) => format!("container {name} waits: {reason}"),
-        (None, Some(event)) => {
+        (None, Some(event)) if !has_report => {
             format!(
                 "a kubelet has rejected a pod of this name: {}: {}",
                 event.reason, event.message
             )
         }
-        (None, None) => "the containers are not ready".to_owned(),
+        (None, _) => "the containers are not ready".to_owned(),
     }
 }
 
@@ -179,7 +181,10 @@ fn why_not_ready(question: &ExplainQuestion<'_>, pod: &PodInfo) -> String {
 fn lost_attachment(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     let snapshot = question.view.snapshot();
     let is_unmounted = pod.starting && pod.start_failure.is_none();
-    let claims = snapshot.volumes.claims_of(pod).flatten().filter(|_| is_unmounted);
+    if !is_unmounted {
+        return None;
+    }
+    let claims = snapshot.volumes.claims_of(pod).flatten();
     let mut claims = claims.filter(|it| !it.access_modes.iter().any(|mode| mode.ends_with("Many")));
     let (claim, attachment) = claims.find_map(|claim| {
         let attachment = question.objects.volume_attachments.iter().find(|it| {

@@ -270,7 +270,8 @@ pub fn explain(
     let in_order = unblock.first().filter(|first| first.plugin == uncreated::IN_ORDER);
     let awaits = in_order.and_then(|_| uncreated::awaited(question, &info));
     let awaits = awaits.map(|pod| pod.metadata.name.clone());
-    let seal = down::seal(question.pod).filter(|_| down.is_none() && question.node.is_some());
+    let seal =
+        if down.is_none() && question.node.is_some() { down::seal(question.pod) } else { None };
     let warning = seal.map(|seal| format!("{} counts as ready, but {seal}", info.key));
     Ok(Explanation { down, warning, awaits, is_stale, unblock, ..explanation })
 }
@@ -352,7 +353,7 @@ fn suggestions(
         // although it may really fit.
         let may_fit = !feasible.is_empty()
             || (pod.has_claims() && question.objects.storage_classes.is_empty());
-        uncreated::held_back(question, pod, feasible.len()).filter(|_| may_fit || is_later)
+        if may_fit || is_later { uncreated::held_back(question, pod, feasible.len()) } else { None }
     });
     let mut found: Vec<SuggestedChange> = match uncreated {
         Some(refused) => vec![checked(refused)],
@@ -362,8 +363,10 @@ fn suggestions(
 
     // Add the advice to roll back an update, for a pod that fits on a node but has another
     // obstacle. For a pod that fits nowhere, `for_nodes` has already considered a rollback.
-    let first = found.first().filter(|_| !feasible.is_empty());
-    if let Some((place, back)) = first.and_then(|first| rollback::beside(question, pod, first)) {
+    if !feasible.is_empty()
+        && let Some(first) = found.first()
+        && let Some((place, back)) = rollback::beside(question, pod, first)
+    {
         found.insert(place, checked(back));
     }
     found

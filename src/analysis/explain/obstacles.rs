@@ -79,17 +79,24 @@ fn pods_that_keep_away(
         return Some((Effort::OtherPods, change));
     }
 
-    let add = match domain_name(&all).filter(|_| can_move())? {
+    let domain = domain_name(&all)?;
+    if !can_move() {
+        return None;
+    }
+    let add = match domain {
         NODE => "add a node".to_owned(),
         domain => format!("add a node in another {domain}"),
     } + &that_has(pod);
     // Suggest running fewer members only if no node is temporarily unavailable, because such a node
     // may come back and take the pod.
     let table = view.nodes();
-    let fewer = PendingMember::of(view, question.presets, pod)
-        .filter(|_| table.present().iter().all(|node| Absence::of(table.info(node)).is_none()))
-        .map(|member| member.run_only_placed())
-        .filter(|fewer| !fewer.steps.is_empty());
+    let all_available =
+        || table.present().iter().all(|node| Absence::of(table.info(node)).is_none());
+    let fewer = match PendingMember::of(view, question.presets, pod) {
+        Some(member) if all_available() => Some(member.run_only_placed()),
+        _ => None,
+    };
+    let fewer = fewer.filter(|fewer| !fewer.steps.is_empty());
     let cause = apart(view, &all)?;
     let change = match fewer {
         Some(fewer) => SuggestedChange::new("", cause, fewer.steps, 1).second_to(add),
@@ -142,9 +149,9 @@ fn removal(question: &ExplainQuestion<'_>, other: &Conflict, all: &[Conflict]) -
         all.iter().filter(|other| is_sibling(&other.pod)).map(|other| other.node).collect();
     let replicas = taken.len().saturating_sub(1);
     let fewer = fewer_helpers(question.presets, pod, replicas).or_else(|| scale(pod, replicas));
-    match fewer.filter(|_| replicas > 0 && 2 * taken.len() > siblings) {
-        Some(step) => vec![step],
-        None => clear_away(question.view, pod, other.node),
+    match fewer {
+        Some(step) if replicas > 0 && 2 * taken.len() > siblings => vec![step],
+        _ => clear_away(question.view, pod, other.node),
     }
 }
 

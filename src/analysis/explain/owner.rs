@@ -14,11 +14,15 @@ use crate::steps::{Command, Step, guard};
 pub(super) fn owner_of(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<OwnerReference> {
     let groups = question.view.snapshot().groups();
     let top = *groups.owners(pod).last()?;
+    let top_as_owner = || can_own_pods(top.group(), &top.kind).then(|| top.clone());
+    if top.is_custom() {
+        return top_as_owner();
+    }
     let memberships = question.view.memberships(pod);
     let is_own = |name: &Str| {
         *name == top.name || memberships.iter().any(|group| group.key.cluster == *name)
     };
-    let keys = groups.iter().map(|(key, _)| key).filter(|_| !top.is_custom());
+    let keys = groups.iter().map(|(key, _)| key);
     let mut keys = keys.filter(|key| key.namespace == pod.key.namespace && is_own(&key.cluster));
     let declaring = keys.find_map(|key| {
         let preset = question.presets.iter().find(|preset| preset.name == key.preset)?;
@@ -34,7 +38,7 @@ pub(super) fn owner_of(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<
             }
         })
     });
-    declaring.or_else(|| can_own_pods(top.group(), &top.kind).then(|| top.clone()))
+    declaring.or_else(top_as_owner)
 }
 
 /// Adds guards to steps that change the pod's owner, so that the steps fail if the owner has been

@@ -81,15 +81,21 @@ pub(super) fn beside(
 }
 
 fn of_stateful_set(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec<Step>, usize)> {
-    let set = pod.template.owner.as_ref().filter(|_| pod.is_of("StatefulSet"))?;
+    if !pod.is_of("StatefulSet") {
+        return None;
+    }
+    let set = pod.template.owner.as_ref()?;
     let (sibling, working) = working_revision(question)?;
-    let rollout = question.view.snapshot().rollout_of(pod).filter(|_| !exists(pod));
+    let rollout = if exists(pod) { None } else { question.view.snapshot().rollout_of(pod) };
     let own = revision(question.pod).or(rollout.map(|it| it.revision_of(&pod.key.name)));
     own.filter(|own| *own != working && !own.is_empty())?;
     let earlier = for_filters(question.view, &with_spec(question.pod, &sibling.spec));
     let nodes = question.framework.filter(&earlier, question.view).ok()?.feasible.len();
 
-    let owner = owner_of(question, pod).filter(|_| nodes > 0)?;
+    if nodes == 0 {
+        return None;
+    }
+    let owner = owner_of(question, pod)?;
     let kubectl = |verb| Command::kubectl(verb).namespace(&pod.key.namespace);
     let text = format!("take back the last change of {} {}", owner.kind, owner.name);
     let undo = if owner == *set {
@@ -124,13 +130,19 @@ fn of_stateful_set(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec
 /// Returns the steps that roll back a Deployment, and the number of nodes that then fit. The steps
 /// are manual, because the input does not show the revision number of the old pods.
 fn of_deployment(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec<Step>, usize)> {
-    let name = pod.deployment().filter(|_| !siblings(question).any(api::Pod::is_ready))?;
+    let name = pod.deployment()?;
+    if siblings(question).any(api::Pod::is_ready) {
+        return None;
+    }
     let (old, _) = old_pods(question, pod)?.into_iter().find(|(old, _)| old.ready)?;
     let sibling = question.objects.pods.iter().find(|it| it.key() == old.key)?;
     let view = question.view.with(Overlay::without([old]));
     let earlier = for_filters(&view, &sibling.created_again());
     let nodes = question.framework.filter(&earlier, &view).ok()?.feasible.len();
-    let owner = owner_of(question, pod).filter(|_| nodes > 0)?;
+    if nodes == 0 {
+        return None;
+    }
+    let owner = owner_of(question, pod)?;
 
     let kubectl = |verb| Command::kubectl(verb).namespace(&pod.key.namespace);
     let hints = match owner.is_custom() {

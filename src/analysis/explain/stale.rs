@@ -68,12 +68,12 @@ impl StaleReplica {
 }
 
 /// The members that may have the newest writes, and how to let them start first.
-struct Ahead {
+struct MembersWithNewerWrites {
     names: String,
     remedy: String,
 }
 
-impl Ahead {
+impl MembersWithNewerWrites {
     fn unproven(names: String) -> Self {
         Self { remedy: format!("first bring back {names}, which may have newer writes"), names }
     }
@@ -85,10 +85,10 @@ fn member_ahead(
     pod: &PodInfo,
     group: &Group,
     membership: &Membership,
-) -> Option<Ahead> {
+) -> Option<MembersWithNewerWrites> {
     if let Some(primary) = group.voters().find(|it| it.membership.primary == Primary::Live) {
         let names = format!("the primary {}", primary.pod.key.name);
-        return Some(Ahead { remedy: format!("first bring back {names}"), names });
+        return Some(MembersWithNewerWrites { remedy: format!("first bring back {names}"), names });
     }
 
     // A new pod shows when its member stopped. One that is still to be created shows nothing.
@@ -112,13 +112,13 @@ fn member_ahead(
             !exists(other) && view.snapshot().groups().starts_after(&other.key, &pod.key)
         };
         if !later_ones.iter().all(awaits_pod) {
-            return Some(Ahead::unproven(names));
+            return Some(MembersWithNewerWrites::unproven(names));
         }
         let remedy = format!(
             "first let {names} start, which may have newer writes: delete the StatefulSet with \
              --cascade=orphan, and create it again with podManagementPolicy: Parallel"
         );
-        return Some(Ahead { names, remedy });
+        return Some(MembersWithNewerWrites { names, remedy });
     }
 
     // CloudNativePG creates no pod while one is pending, so only a claim shows its primary.
@@ -128,7 +128,7 @@ fn member_ahead(
     let mut left = own.flat_map(|own| view.snapshot().groups().claims_beside(own));
     let has_volume = |name| claim(pod, name, view).is_some_and(|it| !it.volume.is_empty());
     let left = left.find(|name| lacks_pods && !mounted.contains(name) && has_volume(name))?;
-    Some(Ahead::unproven(format!("the member with the claim {left}")))
+    Some(MembersWithNewerWrites::unproven(format!("the member with the claim {left}")))
 }
 
 /// Adds the risk to each change that would start a stale replica: this pod, or another one that
@@ -154,7 +154,7 @@ pub(super) fn warn(
             true => change.blocked_by.is_some(),
             false => change.steps.iter().all(|step| step.action == Action::Inspect),
         };
-        if let Some(stale) = own.as_ref().filter(|_| !only_looks) {
+        if !only_looks && let Some(stale) = &own {
             change.add_warning(&stale.risk);
         } else if opens_node(change)
             && let Some(stale) = StaleReplica::awaiting(question.framework, view, pod, opened)

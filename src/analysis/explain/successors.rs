@@ -127,7 +127,10 @@ fn left_over(object: &api::Pod, pod: &PodInfo) -> SuggestedChange {
 fn ending(pod: &api::Pod) -> String {
     let api::PodStatus { phase, reason, message, .. } = &pod.status;
     let disruption = pod.condition(DISRUPTION_TARGET).filter(|it| it.status == "True");
-    let reason = disruption.map(|it| &it.reason).filter(|_| reason.is_empty()).unwrap_or(reason);
+    let reason = match disruption {
+        Some(disruption) if reason.is_empty() => &disruption.reason,
+        _ => reason,
+    };
     let mut text = phase.to_string();
     for (separator, more) in [(", ", reason), (": ", message)] {
         if !more.is_empty() {

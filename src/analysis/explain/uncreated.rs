@@ -48,7 +48,10 @@ pub(super) fn change(
 ) -> Option<SuggestedChange> {
     // While the controller waits for an earlier pod, its last refusal is out of date.
     let is_tried = !exists(pod) && awaited(question, pod).is_none();
-    let answer = refusal(&question.objects.events, question.pod).filter(|_| is_tried)?;
+    if !is_tried {
+        return None;
+    }
+    let answer = refusal(&question.objects.events, question.pod)?;
     let problem = answer.split_once(" is forbidden: ").map_or(answer, |(_, problem)| problem);
     let (cause, steps) = quota(problem, pod, still_to_create(question))
         .or_else(|| priority_class(problem))
@@ -67,7 +70,9 @@ pub(super) fn held_back(
     pod: &PodInfo,
     nodes: usize,
 ) -> Option<SuggestedChange> {
-    stateful_set(question).filter(|_| !exists(pod))?;
+    if exists(pod) || stateful_set(question).is_none() {
+        return None;
+    }
     let set = &pod.template.owner.as_ref()?.name;
     siblings(question).next()?;
     let Some(first) = awaited(question, pod) else {

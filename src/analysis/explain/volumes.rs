@@ -220,8 +220,10 @@ pub(super) fn replacement(
     cause: &str,
     instead: &str,
 ) -> Option<SuggestedChange> {
-    let member = PendingMember::of(question.view, question.presets, pod);
-    let member = member.filter(|_| question.node.is_none())?;
+    if question.node.is_some() {
+        return None;
+    }
+    let member = PendingMember::of(question.view, question.presets, pod)?;
 
     Some(match member.replacement(replay) {
         Ok(steps) => change(question, cause.to_owned(), steps),

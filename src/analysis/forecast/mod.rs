@@ -190,7 +190,7 @@ impl Forecast<'_> {
     /// which includes a pod that is certainly stuck.
     pub(crate) fn doubt_about(&self, pod: &PodKey) -> Option<&String> {
         let is_stuck = self.absent.contains_key(pod) && self.retries <= RETRIES_MAX;
-        self.doubts.get(pod).or_else(|| self.sealed.get(pod)).filter(|_| !is_stuck)
+        if is_stuck { None } else { self.doubts.get(pod).or_else(|| self.sealed.get(pod)) }
     }
 
     pub(crate) fn view(&self) -> View<'_> {
@@ -325,7 +325,9 @@ impl Forecast<'_> {
             }
         };
         let old = pod.old.clone();
-        if let Some(seconds) = seconds.filter(|_| !pod.has_waited) {
+        if !pod.has_waited
+            && let Some(seconds) = seconds
+        {
             let ends_early = seconds <= SHORT_WAIT_SECONDS
                 && self.chance.as_mut().is_some_and(|chance| chance.random_bool(0.5));
             let list = if ends_early { &mut self.queue } else { &mut self.waiting };
@@ -386,7 +388,10 @@ impl Forecast<'_> {
         let mut chance = self.chance.take();
         // Break ties between victims at random for kube-scheduler, which has no defined order for
         // pods that started in the same second.
-        let lots = chance.as_mut().filter(|_| !self.scheduling.schedulers.is_quorate(new));
+        let lots = match &mut chance {
+            Some(chance) if !self.scheduling.schedulers.is_quorate(new) => Some(chance),
+            _ => None,
+        };
         let view = self.view().with_victim_seed(lots.map(RngExt::random));
         let found = self.land(old, new, &view, &self.working, &mut |nodes| match &mut chance {
             Some(chance) => nodes.choose(chance).copied(),

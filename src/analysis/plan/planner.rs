@@ -191,7 +191,10 @@ impl Members for Planner<'_, '_> {
     }
 
     fn restrictions(&self, pod: &PodInfo, new_volumes: bool) -> Option<Vec<Restriction>> {
-        self.replay.restrictions(pod, new_volumes).filter(|_| !self.trial.has_moved(&pod.uid))
+        if self.trial.has_moved(&pod.uid) {
+            return None;
+        }
+        self.replay.restrictions(pod, new_volumes)
     }
 }
 

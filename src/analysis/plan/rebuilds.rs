@@ -40,7 +40,10 @@ impl Rebuilds {
         let mut found = Self::default();
         let mut lost = BTreeMap::new();
         // Plan nothing for a dump without nodes, in which every local volume would look lost.
-        for group in today.iter().filter(|_| !nodes.is_empty()) {
+        if nodes.is_empty() {
+            return found;
+        }
+        for group in today {
             let orphans = group.pods.voters().filter(|it| !nodes.contains(it.node));
             let pods = group.pods.waiting.values().chain(orphans.map(|member| &member.pod));
             for pod in pods.filter(|pod| pod.has_claims() && is_lost(view, pod)) {

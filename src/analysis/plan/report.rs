@@ -397,7 +397,7 @@ fn remaining(
         database: group.key.to_string(),
         domains: stopping_names(group, domains),
         because,
-        finding: finding.filter(|_| blocked.is_none()).cloned(),
+        finding: if blocked.is_none() { finding.cloned() } else { None },
         remedy: steps::summary(&steps),
         commands: steps::lines(&steps),
         steps,
@@ -407,5 +407,8 @@ fn remaining(
 /// Returns the domains, such as `zone zone-a`, whose failure may stop this group by taking its own
 /// members. The result is empty if the group is down already.
 fn stopping_names(group: &GroupStanding<'_>, domains: &FailureDomains) -> Vec<Str> {
-    Stops::of(group, domains).own().filter(|_| !group.is_down()).map(words::stop).collect()
+    if group.is_down() {
+        return Vec::new();
+    }
+    Stops::of(group, domains).own().map(words::stop).collect()
 }

@@ -14,8 +14,10 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 pub(crate) struct Home {
     /// The hosts that may have it. There is none if its host is gone.
     pub nodes: NodeSet,
-    /// Whether an object names that one host. The only host that a selector matches today can be
-    /// the one that is left after the right one was deleted.
+    /// Whether the host with the data is known for sure: the pod is bound to it, has a local
+    /// volume on it, or names it as its only host. It is not enough that a label selector matches
+    /// just one host. For example, `disk=ssd` matched hosts a and b, the data was on a, and a was
+    /// deleted. Now only b matches, but b never had the data.
     pub is_proven: bool,
 }
 

@@ -141,7 +141,7 @@ impl<'a> Replay<'a> {
 
     fn home(&self, progress: &Progress, pod: &PodInfo) -> Option<Home> {
         let has_left_it = progress.replaced.contains(&pod.uid);
-        Home::of(self.view, pod, self.node_of(progress, pod)).filter(|_| !has_left_it)
+        if has_left_it { None } else { Home::of(self.view, pod, self.node_of(progress, pod)) }
     }
 
     /// Returns the replacement of `pod`, and the cluster in which it is scheduled: after the steps
@@ -284,8 +284,10 @@ impl<'a> Replay<'a> {
         let stays = is_replaced || patch.is_none();
         let landing = if stays && self.framework.fits(&successor, &view, node) {
             Some(node)
+        } else if is_replaced {
+            None
         } else {
-            self.landing(progress, &forecast, pod, &successor, &view).filter(|_| !is_replaced)
+            self.landing(progress, &forecast, pod, &successor, &view)
         };
         let next = landing.ok_or_else(|| Blocker::NoNode(pod.key.name.clone()))?;
         if next != node {

@@ -87,7 +87,10 @@ pub(super) fn for_spread<'a>(
 
 /// Gives the members in a copy of the cluster the roles that they have after the changes.
 pub(super) fn make(changes: &[RoleChange], copy: &mut Snapshot) {
-    let Some(catalogue) = copy.groups().catalogue().filter(|_| !changes.is_empty()) else { return };
+    if changes.is_empty() {
+        return;
+    }
+    let Some(catalogue) = copy.groups().catalogue() else { return };
     let mut roles = catalogue.roles().clone();
     changes.iter().for_each(|it| roles.exchange(&it.replica.pod.key, &it.other.pod.key));
     copy.set_catalogue(Some(catalogue.clone().with_roles(roles)));

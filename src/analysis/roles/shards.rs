@@ -81,7 +81,9 @@ impl Layout {
         let before = self.cost(&self.roles);
         let mut seen = BTreeSet::from([self.roles.clone()]);
         let mut queue = VecDeque::from([(self.roles.clone(), Vec::new())]);
-        while let Some((roles, path)) = queue.pop_front().filter(|_| seen.len() < LAYOUTS_MAX) {
+        while let Some((roles, path)) = queue.pop_front()
+            && seen.len() < LAYOUTS_MAX
+        {
             let replicas = roles.iter().enumerate().filter(|(_, (_, is_master))| !is_master);
             let next = replicas.filter_map(|(replica, (shard, _))| {
                 let exchange = (replica, roles.iter().position(|role| *role == (*shard, true))?);

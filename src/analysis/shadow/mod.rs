@@ -199,9 +199,12 @@ impl Shadow {
         let snapshot = &cache.snapshot;
         let profile = self.profile_for(&pod.template.scheduler_name);
         let framework = profile.and_then(|name| scheduler.framework(name));
-        let Some(framework) = framework.filter(|_| snapshot.pod(&pod.uid).is_some()) else {
+        let Some(framework) = framework else {
             return bound.with(Outcome::Undecided);
         };
+        if snapshot.pod(&pod.uid).is_none() {
+            return bound.with(Outcome::Undecided);
+        }
         let Some(actual) = snapshot.node(node).and_then(|_| snapshot.nodes().find(node)) else {
             return bound.with(Outcome::Refused);
         };

@@ -121,14 +121,14 @@ impl<'a> Execution<'a> {
     /// Stores the Move.
     fn begin(&mut self) -> anyhow::Result<()> {
         if self.running.roles.is_none() {
-            self.settle()?;
+            self.wait_until_members_stay_ready()?;
         }
         self.stored = StoredMove::create(self.live, &self.running.object)?;
         Ok(())
     }
 
     /// Waits until the members have been ready for some time.
-    fn settle(&mut self) -> anyhow::Result<()> {
+    fn wait_until_members_stay_ready(&mut self) -> anyhow::Result<()> {
         let Self { live, running, .. } = *self;
         self.poll(|_| {
             live.look(|question, objects| {
@@ -277,7 +277,8 @@ impl<'a> Execution<'a> {
             (Ok(object), _) => {
                 let metadata = &object["metadata"];
                 let version = metadata["resourceVersion"].as_str().map(Str::from);
-                CallResult::Done(version.filter(|_| metadata["deletionTimestamp"].is_null()))
+                let is_deleted = !metadata["deletionTimestamp"].is_null();
+                CallResult::Done(if is_deleted { None } else { version })
             }
             (Err(WriteError::Unanswered(_)), _) => CallResult::Unknown,
             (Err(error @ WriteError::Refused { code: 403, .. }), Call::Fence) => {

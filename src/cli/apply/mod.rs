@@ -106,8 +106,9 @@ fn apply(live: &Live<'_>, shown: &Plan, yes: bool) -> anyhow::Result<bool> {
             let (shown, planned) = left.min_by_key(|(one, _)| position(&one.database))?;
             Some((shown.clone(), Task::of(shown, planned, question)))
         })?;
-        let Some((planned, task)) = next.filter(|_| made < total) else {
-            return Ok(summarize(&plan, made));
+        let (planned, task) = match next {
+            Some(next) if made < total => next,
+            _ => return Ok(summarize(&plan, made)),
         };
 
         let heading = format!("Move {} of {total}", made + 1);
@@ -143,19 +144,23 @@ impl Task {
             return Self::Finish(remainder.clone());
         }
         let salt = jiff::Timestamp::now().to_string();
-        let running = RunningMove::new(shown, planned, question, &salt);
-        let running = running.filter(|_| !is_only_proposed(shown, question));
-        running.map_or(Self::LeaveToPerson, |running| Self::Make(running.into()))
+        match RunningMove::new(shown, planned, question, &salt) {
+            Some(running) if !is_only_proposed(shown, question) => Self::Make(running.into()),
+            _ => Self::LeaveToPerson,
+        }
     }
 }
 
 /// No consent makes up for an extender that may refuse the new node, or for a PodGroup that would
 /// lose one of its pods. A change of roles evicts nothing.
 fn is_only_proposed(shown: &Move, question: &PlanQuestion<'_>) -> bool {
+    if shown.partner.is_some() {
+        return false;
+    }
     let snapshot = question.view.snapshot();
     let mut pods = question.pods.iter().filter(|pod| pod.metadata.namespace == shown.namespace);
     let pod = pods.find(|pod| pod.metadata.name == shown.pod).map(PodInfo::of_object);
-    pod.filter(|_| shown.partner.is_none()).is_some_and(|pod| {
+    pod.is_some_and(|pod| {
         snapshot.extenders.have_a_say(&pod) || snapshot.pod_groups().is_inseparable(&pod)
     })
 }

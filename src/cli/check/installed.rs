@@ -111,9 +111,12 @@ impl<'a> Installed<'a> {
     pub(super) fn orphaned(&self, moves: &[Move]) -> Option<AdvisedCheck> {
         // A scheduler outside of the cluster may repair.
         self.running.pods.first()?;
+        if self.objects.repairs {
+            return None;
+        }
         let active =
             moves.iter().filter(|one| one.status.phase.is_active() && !one.is_of_command());
-        let names: Vec<_> = active.filter(|_| !self.objects.repairs).map(Move::key).collect();
+        let names: Vec<_> = active.map(Move::key).collect();
         let first = names.first()?;
         let text = format!(
             "repair is off, so these moves do not end: {}",

@@ -160,7 +160,9 @@ fn rendered(mut input: Input, options: ManifestOptions<'_>) -> anyhow::Result<Ob
     let sets = objects.stateful_sets.iter().map(|set| &set.metadata);
     let workloads = sets.chain(objects.deployments.iter().map(|one| &one.metadata));
     let namespaces: BTreeSet<Str> = workloads.map(|meta| meta.namespace.clone()).collect();
-    if let Some(namespace) = namespace.filter(|_| !objects.gaps.is_folder) {
+    if !objects.gaps.is_folder
+        && let Some(namespace) = namespace
+    {
         if namespaces.iter().any(|own| !["default", namespace].contains(&&**own)) {
             bail!("{} has workloads outside of the namespace {namespace}", path.display());
         }
@@ -183,7 +185,7 @@ fn without_folders(all: impl Iterator<Item = OsString>, inputs: &[PathBuf]) -> V
             // An environment can give a database another namespace.
             None if !word.starts_with('-') && !Path::new(&word).exists() => {
                 // The prefix of a label has a dot, and a namespace has none.
-                let name = word.split('/').nth(1).filter(|_| !word.contains('.'));
+                let name = if word.contains('.') { None } else { word.split('/').nth(1) };
                 words.push(name.unwrap_or(&word).to_owned());
             }
             _ => words.push(word),

@@ -76,8 +76,10 @@ pub(super) fn of_namespaces(missing: &BTreeSet<Str>, path: &Path) -> Option<Stri
 /// A mistake in the file with the failure domains is left to the command, which ends with it.
 pub(super) fn note_policies(cluster: &mut Cluster, infrastructure: Option<&Path>) {
     let mut nodes = Snapshot::default();
-    for node in cluster.objects.nodes.iter().filter(|_| infrastructure.is_some()) {
-        nodes.set_node(NodeInfo::new(node));
+    if infrastructure.is_some() {
+        for node in &cluster.objects.nodes {
+            nodes.set_node(NodeInfo::new(node));
+        }
     }
     let Ok(mut topology) = read_topology(infrastructure, &nodes.view()) else { return };
     // Hosts that only pods name do not show which labels the nodes have.

@@ -36,7 +36,7 @@ fn contender(
     configuration.profiles.retain(|profile| profile.scheduler_name == name);
     // A configuration of kube-scheduler has a profile of this name, with the weights of its user.
     let is_profile = name == DEFAULT_SCHEDULER && !configuration.profiles.is_empty();
-    if let Some(strategy) = Strategy::named(name).filter(|_| !is_profile) {
+    if !is_profile && let Some(strategy) = Strategy::named(name) {
         let admitted = contest.admit(strategy).map_err(|reason| anyhow!("{name}: {reason}"))?;
         return Ok(Contender::built_in(admitted));
     }

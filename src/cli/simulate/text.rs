@@ -11,7 +11,8 @@ use crate::sim::sweep::{Shard, Strategies, Sweep, SweepReport};
 
 /// Enough seeds to tell a rare loss from none, and few enough for the first command of a new user.
 const SEEDS: u64 = 20;
-/// The rows of each map and each list. The text has the first number with which it fits a screen.
+/// Limits for the number of rows in each map and each list. They are tried in this order, and the
+/// first with which the whole text fits on one screen is used.
 const ROWS: [usize; 5] = [10, 6, 4, 2, 1];
 
 impl SimulateArgs {

@@ -81,7 +81,10 @@ pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
     let notes = [hint.as_deref().unwrap_or_default(), caveat];
     let text = || upgrade_text(&report, notes, *verbose, &call, &screen());
     output.print(&Versioned { schema: SCHEMA, report: &report }, text)?;
-    if let Some(hint) = hint.filter(|_| !fails && !matches!(output, Format::Text)) {
+    if !fails
+        && !matches!(output, Format::Text)
+        && let Some(hint) = hint
+    {
         warn(format_args!("{hint}"));
     }
     Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })

@@ -40,7 +40,7 @@ fn objects_folder(file: &Path) -> Option<&Path> {
     if file.ends_with("cluster-resources/nodes.json") {
         return folders.next();
     }
-    folders.nth(2).filter(|_| file.ends_with("yamls/cluster/v1/nodes.yaml"))
+    if file.ends_with("yamls/cluster/v1/nodes.yaml") { folders.nth(2) } else { None }
 }
 
 /// Whether a file of a bundle has only custom resources, and no policies of Quorate.

@@ -117,7 +117,10 @@ pub(super) fn remove_leftovers(
         }
     }
     let real_one = |it: &Definition| {
-        let file = it.found_at.as_ref().filter(|_| it.reached_by.is_empty())?;
+        if !it.reached_by.is_empty() {
+            return None;
+        }
+        let file = it.found_at.as_ref()?;
         let nearest = overlays.over(file).next()?;
         let layer = &overlays.layers[nearest];
         let mut between = file.ancestors().skip(1).take_while(|folder| *folder != layer.folder);
@@ -151,9 +154,9 @@ pub(super) fn with_copies(all: Vec<Definition>) -> Vec<Copies> {
     let mut known = BTreeMap::new();
     for new in all {
         let index = *known.entry(new.identity.clone()).or_insert(objects.len());
-        match objects.get_mut(index).filter(|_| !new.name().is_empty()) {
-            Some(copies) => copies.0.push(new),
-            None => objects.push(Copies(vec![new])),
+        match objects.get_mut(index) {
+            Some(copies) if !new.name().is_empty() => copies.0.push(new),
+            _ => objects.push(Copies(vec![new])),
         }
     }
     objects.iter_mut().for_each(|copies| copies.choose(|_| true));
@@ -201,7 +204,7 @@ impl Copies {
         let is_accepted = self.0.iter().all(accepts);
         let mut first = self.0.swap_remove(0);
         let annotations = first.value.pointer_mut("/metadata/annotations");
-        if let Some(all) = annotations.and_then(Value::as_object_mut).filter(|_| !is_accepted) {
+        if !is_accepted && let Some(all) = annotations.and_then(Value::as_object_mut) {
             all.remove(ACCEPT);
         }
         first

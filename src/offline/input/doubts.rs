@@ -257,7 +257,7 @@ impl<'a> Doubts<'a> {
             return;
         }
         let roots = workloads.iter().flat_map(|workload| &self.workloads[workload].1);
-        let roots = roots.copied().filter(|_| !doubt.is_lasting).collect();
+        let roots = if doubt.is_lasting { BTreeSet::new() } else { roots.copied().collect() };
         let environments = self.environments.described(&roots);
         let overlaid = Overlaid { causes: doubt.causes.clone(), always_blocks, environments };
         gaps.overlaid.insert(self.objects[index].first().object_name(), overlaid);

@@ -76,7 +76,7 @@ pub(crate) fn read_manifests(
     let is_folder = paths.iter().any(|path| path.is_dir());
     let mut reader = Reader {
         presets: options.presets,
-        namespace: options.namespace.filter(|_| is_folder),
+        namespace: if is_folder { options.namespace } else { None },
         is_strict: options.is_strict,
         is_in_folder: false,
         overlays: Overlays::default(),
@@ -300,7 +300,7 @@ impl Reader<'_> {
 
         let metadata = &value["metadata"];
         // A class has no namespace, so a kustomization gives it none.
-        let namespace = metadata["namespace"].as_str().filter(|_| !kind.ends_with("Class"));
+        let namespace = if kind.ends_with("Class") { None } else { metadata["namespace"].as_str() };
         let name = metadata["name"].as_str().unwrap_or_default();
         let decides = matches!(role, Role::Database | Role::Budget);
         let variable = decides.then(|| deciding_variable(&value)).flatten();
@@ -371,7 +371,7 @@ impl Reader<'_> {
 
     /// Returns the definitions that count, each with the places of all its copies. Notes what may
     /// change them.
-    fn settle(&mut self, inputs: &[PathBuf]) -> Vec<(Definition, Vec<Place>)> {
+    fn resolve_definitions(&mut self, inputs: &[PathBuf]) -> Vec<(Definition, Vec<Place>)> {
         for (path, place) in self.overlays.finish(inputs) {
             self.gaps.outside.entry(path).or_default().push(place);
         }
@@ -414,7 +414,7 @@ impl Reader<'_> {
 
     fn finish(mut self, inputs: &[PathBuf]) -> Result<Dump, InputError> {
         let path = inputs.first().map_or(Path::new(""), PathBuf::as_path);
-        let mut definitions = self.settle(inputs);
+        let mut definitions = self.resolve_definitions(inputs);
         for release in self.releases.unrendered(&self.applications) {
             self.gaps.add_chart(&release.name, release.place.clone(), release.renderer);
         }

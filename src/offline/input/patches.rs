@@ -81,8 +81,8 @@ pub(super) fn deciding_variable(object: &Value) -> Option<&str> {
         let open = match value.as_str() {
             Some(text) => Some(text).filter(|text| has_variable(text) && !text.contains('\n')),
             None => list(value).find_map(deciding_variable),
-        };
-        open.filter(|_| !is_harmless(&path) && !path.iter().any(is_expanded))
+        }?;
+        if is_harmless(&path) || path.iter().any(is_expanded) { None } else { Some(open) }
     })
 }
 
@@ -92,7 +92,7 @@ fn decides(patch: &Value) -> bool {
         return changed_fields(patch).iter().any(|(path, _)| !is_harmless(path));
     };
     operations.iter().filter(|operation| operation["op"] != "test").any(|operation| {
-        let moved = operation["from"].as_str().filter(|_| operation["op"] == "move");
+        let moved = if operation["op"] == "move" { operation["from"].as_str() } else { None };
         let mut pointers = moved.into_iter().chain([text(&operation["path"])]);
         !sets_harmless_annotations(operation)
             && pointers.any(|pointer| !is_harmless_at(pointer.split('/').skip(1)))
@@ -141,9 +141,10 @@ impl Patches {
 
     pub(super) fn add_fields(&mut self, origin: Origin<'_>, fields: &Value) {
         for (entry, place) in origin.entries(fields, "replicas") {
-            for kind in
-                ["Deployment", "StatefulSet"].into_iter().filter(|_| entry["name"].is_string())
-            {
+            if !entry["name"].is_string() {
+                continue;
+            }
+            for kind in ["Deployment", "StatefulSet"] {
                 self.add_target(&json!({"kind": kind, "name": entry["name"]}), place.clone());
             }
         }

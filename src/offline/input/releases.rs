@@ -74,7 +74,7 @@ impl Releases {
         let named = either([&spec["releaseName"], &spec["source"]["helm"]["releaseName"]]);
         let prefixed = spec["targetNamespace"].as_str().map(|target| format!("{target}-{name}"));
         // flux-local ignores both of these.
-        let release = named.or(prefixed).filter(|_| !is_rendered(object));
+        let release = if is_rendered(object) { None } else { named.or(prefixed) };
         let target = either([&spec["targetNamespace"], &spec["destination"]["namespace"]]);
         let chart = either([&spec["chart"]["spec"]["chart"], &spec["source"]["chart"]]);
         self.all.push(Release {

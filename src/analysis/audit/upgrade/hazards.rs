@@ -41,8 +41,11 @@ fn rebooting(view: &View<'_>) -> BTreeSet<Str> {
     let nodes = view.nodes().present().iter().map(|node| view.nodes().info(node));
     let away = nodes.filter(|node| {
         let times = snapshot.times_of(&node.name);
-        let cordoned = times.taints.get(CORDONED).copied().filter(|_| node.is_cordoned());
-        let failed = times.unready.filter(|_| !snapshot.is_booting(node));
+        let cordoned = if node.is_cordoned() { times.taints.get(CORDONED).copied() } else { None };
+        let failed = match times.unready {
+            Some(since) if !snapshot.is_booting(node) => Some(since),
+            _ => None,
+        };
         let since = cordoned.into_iter().chain(failed).min();
         since.is_some_and(|since| snapshot.time < later(since, REBOOT_MAX))
     });

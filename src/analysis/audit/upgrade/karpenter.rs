@@ -74,18 +74,18 @@ fn add_pods(
         let is_evicted = !belongs_to_node(pod) || longhorn::is_instance_manager(pod);
         let mut own = budgets.of_pod(&pod.uid).iter().map(|place| budgets.get(*place));
         let refusing = own.find(|it| !it.allowance.admits(pod) && !it.is_waiting());
-        let (object, cause, change) = match refusing.filter(|_| is_evicted) {
-            Some(budget) => (
+        let (object, cause, change) = match refusing {
+            Some(budget) if is_evicted => (
                 budget.key().to_string(),
                 budget.refusal(Some(&pod.key.name)),
                 "run kubectl drain by hand. The database's operator can then switch over",
             ),
-            None if pod.template.mobility.blocks_karpenter => (
+            _ if pod.template.mobility.blocks_karpenter => (
                 database.clone().or_else(|| owner_of(pod)).unwrap_or_else(|| pod.key.to_string()),
                 format!("{} has the annotation karpenter.sh/do-not-disrupt", pod.key.name),
                 "remove the annotation",
             ),
-            None => continue,
+            _ => continue,
         };
         let node = view.nodes().name(node);
         let because = format!("{cause}. So Karpenter never starts to drain node {node}");

@@ -121,7 +121,9 @@ impl Upgrade<'_> {
             let own = rendering.into_iter().flat_map(|(files, _)| files);
             let of_budgets = budgets.get(&obstacle.object).into_iter().flatten();
             obstacle.changed_by = distinct(own.chain(of_budgets).cloned());
-            if let Some((_, step)) = rendering.filter(|_| obstacle.kind == Kind::MayStop) {
+            if obstacle.kind == Kind::MayStop
+                && let Some((_, step)) = rendering
+            {
                 *obstacle = std::mem::take(obstacle).settled_by(step.clone());
             }
         }
@@ -143,7 +145,7 @@ impl Upgrade<'_> {
             let database = group.map(|it| it.key.database());
             let mut keys = std::iter::once(&obstacle.object).chain(&database);
             let of_loss = keys.find_map(|name| accepted.named.get(&format!("{LOST_DATA}{name}")));
-            let of_loss = of_loss.filter(|_| obstacle.kind == Kind::LosesData);
+            let of_loss = if obstacle.kind == Kind::LosesData { of_loss } else { None };
             let mut reason = of_loss.or(reason).or_else(|| accepted.named.get(&obstacle.object));
             if obstacle.is_of_longhorn {
                 obstacle.object = LONGHORN.to_owned();

@@ -64,7 +64,7 @@ impl<'a> Rollout<'a> {
 
     /// Schedules the pods that have no node. Pods that Quorate schedules and that have
     /// PersistentVolumeClaims go first, because Quorate reserves room for them on their old nodes.
-    pub(super) fn settle(&mut self, report: &mut UpgradeReport) {
+    pub(super) fn schedule_absent_pods(&mut self, report: &mut UpgradeReport) {
         if self.absent.is_empty() {
             return;
         }

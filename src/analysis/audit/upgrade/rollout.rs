@@ -37,7 +37,7 @@ impl Rollout<'_> {
             self.seed = self.seed.wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(32);
             if self.upgrade.replace {
                 self.add_successor(node);
-                self.settle(report);
+                self.schedule_absent_pods(report);
             }
             let primaries = self.switch_over(node);
             let pods = self.pods_on(node);
@@ -52,7 +52,7 @@ impl Rollout<'_> {
             if self.upgrade.replace && drained.blocked.is_empty() {
                 self.remove(node);
             }
-            self.settle(report);
+            self.schedule_absent_pods(report);
             if let Some(first) = drained.steps.first_mut() {
                 first.replaced_primaries.extend(primaries);
             }
@@ -112,7 +112,8 @@ impl Rollout<'_> {
         for drained in &mut outcome.report.nodes {
             drained.blocked.retain(|drain| drain.blocked_by != NO_CONTROLLER);
             for drain in &drained.blocked {
-                let held = held.next().filter(|_| !report.has(true, &drain.blocked_by));
+                let next = held.next();
+                let held = if report.has(true, &drain.blocked_by) { None } else { next };
                 report.add(self.explain(drain, held, &drains, &groups, report), order);
             }
             if drained.is_stuck() {
@@ -225,7 +226,9 @@ fn add_stops(
             let because = "the drain leaves it too few members";
             let remedy = "get all members ready, and let its PodDisruptionBudget allow 1 eviction";
             report.add(Obstacle::new(Kind::Stops, name, because, remedy), order);
-        } else if let Some(doubt) = doubt.filter(|_| must_serve(group)) {
+        } else if let Some(doubt) = doubt
+            && must_serve(group)
+        {
             report.add(Obstacle::of_audit(Kind::MayStop, name, doubt), &[]);
         } else if let Some(gap) = doubt.or(drain.unknown.get(&name)) {
             report.unknown.insert(name, gap.clone());
