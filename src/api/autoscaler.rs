@@ -63,8 +63,10 @@ impl Scaling {
 
     /// Reads the `data` of a ConfigMap. None unless it is the status of Cluster Autoscaler.
     pub(super) fn of_status(metadata: &ObjectMeta, data: &Value) -> Option<Self> {
-        let is_status = metadata.name == STATUS_NAME && metadata.namespace == STATUS_NAMESPACE;
-        let text = data["status"].as_str().filter(|_| is_status)?;
+        if metadata.name != STATUS_NAME || metadata.namespace != STATUS_NAMESPACE {
+            return None;
+        }
+        let text = data["status"].as_str()?;
         let status: Value = serde_saphyr::from_str(text).unwrap_or_default();
         // There are no groups while the autoscaler starts, and there is no YAML before its 1.30.
         let Some(groups) = status["nodeGroups"].as_array() else {

@@ -92,11 +92,11 @@ fn named<'a>(text: &'a str, path: &[String]) -> Option<Coordinator<'a>> {
     match path {
         [.., owner, field] if field == "name" && names_coordinator(owner) => {
             let is_reference = owner.ends_with("ref") || owner == "keeper";
-            host_of(text).filter(|_| is_reference).map(Coordinator::Resource)
+            if is_reference { host_of(text).map(Coordinator::Resource) } else { None }
         }
         [.., field] if ADDRESSES.iter().any(|ending| field.ends_with(ending)) => {
             let is_below = path.iter().any(|field| names_coordinator(field));
-            host_of(text).filter(|_| is_below).map(Coordinator::Host)
+            if is_below { host_of(text).map(Coordinator::Host) } else { None }
         }
         _ => None,
     }

@@ -170,7 +170,9 @@ pub(super) fn kept_spec(metadata: &ObjectMeta, spec: &Value, status: &Value) -> 
     for (name, limit) in &mut spec.limits {
         *limit = used.get(name).map_or(limit.clone(), |used| limit.sub(used));
     }
-    if let Some(nodes) = used.get(NODES).filter(|_| !spec.limits.is_empty()) {
+    if !spec.limits.is_empty()
+        && let Some(nodes) = used.get(NODES)
+    {
         spec.launched = usize::try_from(nodes.value()).ok();
     }
     if spec.replicas == Some(0) && spec.scaling.is_none_or(|scaling| !scaling.may_grow) {

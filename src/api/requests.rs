@@ -245,12 +245,14 @@ fn defaults_matter(pod: &Pod, counting: Counting) -> bool {
 /// The pod-level resources. For a pod on a node, the largest of spec, allocated and actual.
 fn pod_level_amounts(pod: &Pod, counting: Counting) -> ResourceList {
     let spec = pod.spec.resources.as_ref().map(|resources| &resources.requests);
-    let status = pod.status.resources.as_ref().filter(|_| counting.status);
+    let status = if counting.status { pod.status.resources.as_ref() } else { None };
     let Some(status) = status else {
         return spec.cloned().unwrap_or_default();
     };
-    let spec = spec.filter(|_| !resize_is_infeasible(pod));
-    let mut largest = spec.cloned().unwrap_or_default();
+    let mut largest = match spec {
+        Some(spec) if !resize_is_infeasible(pod) => spec.clone(),
+        _ => ResourceList::default(),
+    };
     keep_larger(&mut largest, &status.requests);
     if let Some(allocated) = &pod.status.allocated_resources {
         keep_larger(&mut largest, allocated);

@@ -164,7 +164,9 @@ pub(super) fn words<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Str>, D::E
     let mut kept: Vec<Str> = Vec::new();
     kept.extend(quorum.map(|quorum| Str::from(format!("REDIS_SENTINEL_QUORUM={quorum}"))));
     let mut previous = "";
-    while let Some((position, word)) = words.next().filter(|_| kept.len() < SETTINGS_MAX) {
+    while let Some((position, word)) = words.next()
+        && kept.len() < SETTINGS_MAX
+    {
         let starts_command = position == 0 || ["exec", "&&", "--"].contains(&previous);
         let next = words.peek().map(|(_, next)| *next).filter(|next| !next.starts_with('-'));
         kept.extend(setting(word, next, starts_command).map(Str::from));

@@ -88,10 +88,10 @@ impl CsiVolume {
 
     /// The number of copies with which Longhorn has created the volume.
     pub(crate) fn longhorn_copies(&self) -> Option<u32> {
-        let copies = self
-            .volume_attributes
-            .get(Self::COPIES)
-            .filter(|_| &*self.driver == "driver.longhorn.io")?;
+        if &*self.driver != "driver.longhorn.io" {
+            return None;
+        }
+        let copies = self.volume_attributes.get(Self::COPIES)?;
         // 0 stands for the default of the installation.
         copies.as_str()?.parse().ok().filter(|copies| *copies > 0)
     }

@@ -61,7 +61,10 @@ pub(crate) fn in_config_map(document: &Value) -> Vec<&str> {
     if let Some(maps) = document["items"].as_array().filter(are_maps) {
         return maps.iter().flat_map(in_config_map).collect();
     }
-    let files = document["data"].as_object().filter(|_| document["kind"] == "ConfigMap");
+    if document["kind"] != "ConfigMap" {
+        return Vec::new();
+    }
+    let files = document["data"].as_object();
     let texts = files.into_iter().flat_map(|files| files.values()).filter_map(Value::as_str);
     let is_configuration = |text: &&str| match decode::parse_yaml(text) {
         Ok(file) => file["kind"] == KIND || file["kind"] == UPSTREAM_KIND,

@@ -168,7 +168,10 @@ impl World<'_> {
             return;
         }
         let uid = pod.metadata.uid.to_string();
-        let strain = self.plan.strain.filter(|_| !self.healed && self.is_member(pod));
+        let strain = match self.plan.strain {
+            Some(strain) if !self.healed && self.is_member(pod) => Some(strain),
+            _ => None,
+        };
         // Three in ten pods without a node stay for a while too, as if they had a finalizer.
         let waits = !pod.spec.node_name.is_empty() || self.dice.others.permille(300);
         if !waits {

@@ -118,7 +118,10 @@ impl World<'_> {
 
     /// The webhook that the API server asks about a call, if there is one.
     fn webhook_for(&self, op: &Op, key: &PodKey) -> Option<Webhook> {
-        let webhook = self.plan.webhook.filter(|_| !self.healed)?;
+        if self.healed {
+            return None;
+        }
+        let webhook = self.plan.webhook?;
         let concerned = match op {
             Op::Bind { .. } => true,
             // Only some webhooks see the other calls, and only if a call would change the pod.

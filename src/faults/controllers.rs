@@ -156,7 +156,7 @@ impl World<'_> {
 
         for ordinal in 0..database.size {
             self.storage.resume_at(self.history.revision());
-            let created = self.timestamp().filter(|_| database.nodes.is_empty());
+            let created = if database.nodes.is_empty() { self.timestamp() } else { None };
             let claim = database.claim(ordinal).and_then(|mut claim| {
                 claim.metadata.creation_timestamp = created;
                 self.storage.create_claim(claim)
@@ -329,10 +329,11 @@ impl World<'_> {
     /// has already added `NEW_NODES_MAX` nodes.
     fn add_node(&mut self, placeholder: &PodKey) {
         let added = self.history.nodes.keys().filter(|key| key.name.starts_with("added")).count();
-        let zone = self.pod(placeholder).filter(|pod| pod.spec.node_name.is_empty());
-        let Some(zone) = zone.and_then(required_zone).filter(|_| added < NEW_NODES_MAX) else {
+        if added >= NEW_NODES_MAX {
             return;
-        };
+        }
+        let pending = self.pod(placeholder).filter(|pod| pod.spec.node_name.is_empty());
+        let Some(zone) = pending.and_then(required_zone) else { return };
 
         let name = format!("added-{added}");
         self.write(Writer::Other, StoredObject::Node(Arc::new(new_node(&name, &zone))), None);

@@ -29,7 +29,7 @@ impl TestedDatabase {
         use Hazard::{NoProbe, SlowStart, StagedTemplate, UnlabelledPrimary};
 
         let hazard = dice.pick(&[NoProbe, SlowStart, UnlabelledPrimary, StagedTemplate]).copied();
-        self.hazard = hazard.filter(|_| dice.permille(250));
+        self.hazard = if dice.permille(250) { hazard } else { None };
         let template = &mut self.template;
         match self.hazard {
             Some(NoProbe) => template.spec.containers[0].readiness_probe = None,

@@ -49,7 +49,10 @@ impl World<'_> {
     /// with claims or a hold for a new volume.
     pub(super) fn end_before_claim(&mut self, op: &Op) -> Option<ProcessEnd> {
         let Op::Nominate { pod, node, .. } = op else { return None };
-        let pod = self.pod(pod).filter(|_| !node.is_empty())?;
+        if node.is_empty() {
+            return None;
+        }
+        let pod = self.pod(pod)?;
         let is_for_volume = HeldRoom::of(pod).is_some_and(|room| room.purpose == Purpose::Volume);
         if !is_for_volume && claims::names(pod).next().is_none() {
             return None;
@@ -74,7 +77,9 @@ impl World<'_> {
                 changes = self.checker.repair.changes;
                 deadline = self.now.plus(ENDED_WITHIN);
             }
-            if let Some(hold) = hold.filter(|_| self.now > deadline.max(self.may_wait_until)) {
+            if let Some(hold) = hold
+                && self.now > deadline.max(self.may_wait_until)
+            {
                 self.checker.report("L9", format!("the hold {hold} stays"), &[&hold.name]);
             }
             self.run_until(self.now.plus(NEXT_LOOK))?;

@@ -226,7 +226,7 @@ impl World<'_> {
         // The API server answers a binding or an eviction with a Status, not with the pod.
         let has_pod = !matches!(call.op, Op::Bind { .. }) && !is_eviction(&call.op);
         let told = outcome == Outcome::Applied(None) && has_pod;
-        let pod = self.pod(&key).filter(|_| told).cloned();
+        let pod = if told { self.pod(&key).cloned() } else { None };
         match call.fate {
             CallFate::Lost => {}
             CallFate::Hidden => self.hide(call),
@@ -320,7 +320,8 @@ impl World<'_> {
             is_ours && pod.status.nominated_node_name == node && pod.spec.node_name.is_empty()
         });
         let may = !self.healed && self.plan.faults.contains(Fault::Conflict);
-        if let Some(key) = waiting.next().map(|(key, _)| key.clone()).filter(|_| may)
+        if may
+            && let Some(key) = waiting.next().map(|(key, _)| key.clone())
             && self.dice.evictions.permille(self.plan.permille)
         {
             self.inject(Fault::Conflict, || format!("{key} is bound while {victim} is evicted"));

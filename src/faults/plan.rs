@@ -118,7 +118,7 @@ impl RunPlan {
             claims: BTreeMap::new(),
             webhook: None,
             workloads: None,
-            strain: Strain::draw(seed).filter(|_| has_databases),
+            strain: if has_databases { Strain::draw(seed) } else { None },
             has_repair: scope.repair,
             has_holds: !scope.without_holds,
             acts: Vec::new(),
@@ -140,7 +140,7 @@ impl RunPlan {
 
     /// Returns the workloads that Quorate may repair, or None if repair is off.
     pub(crate) fn repaired(&self) -> Option<&Workloads> {
-        self.workloads.as_deref().filter(|_| self.has_repair)
+        if self.has_repair { self.workloads.as_deref() } else { None }
     }
 
     /// Adds the webhook and the actions of a tenant who causes trouble.
@@ -270,7 +270,9 @@ impl RunPlan {
             }
         }
 
-        if let Some(node) = dice.pick(&self.nodes).filter(|_| dice.permille(400)) {
+        if let Some(node) = dice.pick(&self.nodes)
+            && dice.permille(400)
+        {
             let is_zone = dice.permille(400) && workloads::has_zones(&self.nodes);
             let label = if is_zone { pods::ZONE } else { pods::HOST };
             let domain = node.metadata.labels.get(label);

@@ -79,7 +79,7 @@ impl World<'_> {
         if self.plan.workloads.is_some() {
             return self.settle_with_repair();
         }
-        self.settle()?;
+        self.check_recovery()?;
         self.stay_quiet(QUIET, 0)?;
         self.let_attempts_end()?;
         self.check_end();
@@ -92,7 +92,7 @@ impl World<'_> {
         while self.checker.broken.is_none() {
             self.let_repairs_end()?;
             let changes = self.checker.repair.changes;
-            self.settle()?;
+            self.check_recovery()?;
             if changes == self.checker.repair.changes {
                 break;
             }
@@ -102,7 +102,7 @@ impl World<'_> {
 
     /// Checks that the scheduler has recovered, and then runs until each pending pod was tried once
     /// more. Returns early if a Move or a workload changes first, and the caller then tries again.
-    fn settle(&mut self) -> Result<(), ProfileError> {
+    fn check_recovery(&mut self) -> Result<(), ProfileError> {
         let changes = self.checker.repair.changes;
         self.let_holds_end()?;
         self.let_writes_be_shown()?;

@@ -114,8 +114,11 @@ impl World<'_> {
         self.maybe_drain(&step.pod());
 
         let is_early = matches!(step.status.phase, MovePhase::MakingRoom | MovePhase::Evicting);
+        if !is_early || self.healed {
+            return;
+        }
         let database = self.pod(&step.pod()).and_then(|pod| workloads.database_of(pod));
-        let Some(database) = database.filter(|_| is_early && !self.healed) else { return };
+        let Some(database) = database else { return };
         let others: Vec<PodKey> = database.member_keys().filter(|key| *key != step.pod()).collect();
         let Some(other) = self.dice.workloads.pick(&others) else { return };
 

@@ -49,7 +49,9 @@ impl World<'_> {
             return;
         }
         let dice = &mut self.rival.dice;
-        if let Some((member, node)) = choice_in(write).filter(|_| dice.permille(GREEDY_PERMILLE)) {
+        if let Some((member, node)) = choice_in(write)
+            && dice.permille(GREEDY_PERMILLE)
+        {
             let (least, most) = if dice.permille(500) { GREEDY_LATE_MS } else { (0, 0) };
             let at = self.now.plus(dice.millis(least, most));
             self.push(at, WorldEvent::Act(Act::RivalCovets(member, node)));
@@ -158,7 +160,10 @@ impl World<'_> {
 /// Returns the member and its chosen node if Quorate made this write to start a hold for a volume,
 /// or to nominate a pod with claims. Returns None for all other writes.
 fn choice_in(write: &StoredWrite) -> Option<(PodKey, Str)> {
-    let new = write.new.as_ref().filter(|_| write.by != Writer::Other)?.pod()?;
+    if write.by == Writer::Other {
+        return None;
+    }
+    let new = write.new.as_ref()?.pod()?;
     let old = write.old.as_ref().and_then(StoredObject::pod);
     if let Some(room) = HeldRoom::of(new) {
         let begins = old.and_then(HeldRoom::of).as_ref() != Some(&room);

@@ -212,7 +212,9 @@ impl World<'_> {
         let gone = self.storage.delete_claim(key);
         self.carry(Writer::Other, gone);
         self.will_publish_room();
-        if let Some(pod) = users.first().filter(|_| self.dice.others.permille(RENEWED_PERMILLE)) {
+        if let Some(pod) = users.first()
+            && self.dice.others.permille(RENEWED_PERMILLE)
+        {
             let wait = self.dice.others.millis(CLAIMS_LATE_MS.0, CLAIMS_LATE_MS.1);
             self.push(self.now.plus(wait), WorldEvent::Act(Act::Claim(pod.key())));
         }

@@ -39,7 +39,7 @@ impl Strain {
     pub(super) fn draw(seed: u64) -> Option<Self> {
         let mut dice = Dice::new(seed, "strain");
         let strain = dice.pick(&[Self::FullQuota, Self::SlowStops, Self::LateRoom]).copied();
-        let strain = strain.filter(|_| dice.permille(STRAINED_PERMILLE));
+        let strain = if dice.permille(STRAINED_PERMILLE) { strain } else { None };
         strain.or(dice.permille(CLOSED_PERMILLE).then_some(Self::ClosedZones))
     }
 

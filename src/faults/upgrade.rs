@@ -30,7 +30,7 @@ impl World<'_> {
         if self.healed {
             return;
         }
-        let open = self.history.nodes.get(&key).filter(|_| !self.away.contains(&key.name));
+        let open = if self.away.contains(&key.name) { None } else { self.history.nodes.get(&key) };
         let Some(open) = open.map(|node| Box::new(api::Node::clone(node))) else {
             return self.cordon(position + 1);
         };

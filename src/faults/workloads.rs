@@ -140,15 +140,19 @@ impl Workloads {
         fill_zones(&mut stateless, nodes, &mut free, seed, &mut dice);
         stateless.retain(|app| !app.nodes.is_empty());
         let first = stateless.iter_mut().find(|app| app.template.spec.scheduler_name == FOREIGN);
-        if let Some(app) = first.filter(|_| Dice::new(seed, "backlog").permille(BACKLOG_PERMILLE)) {
+        if let Some(app) = first
+            && Dice::new(seed, "backlog").permille(BACKLOG_PERMILLE)
+        {
             let room: i64 = free.values().sum();
             let fitting = room / ResourceSum::of_pod(&app.template).cpu.max(1);
             app.backlog = usize::try_from(fitting).unwrap_or(0) + BACKLOG_PENDING;
         }
 
         let has_placeholders = dice.permille(500);
-        let broken = hazards.pick(nodes).filter(|_| hazards.permille(200));
-        let broken_node = broken.map(|node| node.metadata.name.clone());
+        let broken_node = match hazards.pick(nodes) {
+            Some(node) if hazards.permille(200) => Some(node.metadata.name.clone()),
+            _ => None,
+        };
         let has_autoscaler = dice.permille(500);
         Self { databases, stateless, has_placeholders, has_autoscaler, broken_node }
     }
@@ -430,7 +434,10 @@ pub(crate) fn urgent_pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<RelatedPo
     let mut all = Vec::new();
     for number in 0..dice.range(1, 5) {
         let name = format!("urgent-{number}");
-        let node = dice.pick(nodes).filter(|_| dice.permille(500)).map(api::Node::key);
+        let node = match dice.pick(nodes) {
+            Some(node) if dice.permille(500) => Some(node.key()),
+            _ => None,
+        };
         let pod = urgent_pod(&name, dice.range(1, 6) * 500, node.map(|key| key.name).as_deref());
         all.push(RelatedPods { name, foreign: false, pods: vec![pod] });
     }

@@ -310,8 +310,10 @@ impl Catalogue {
         resource: &CustomResource,
     ) -> Option<(&Arc<Definition>, Option<u32>)> {
         let declared = self.declaring.iter().find_map(|(known, place)| {
-            let is_it = known.kind == resource.kind && known.group == resource.group;
-            Some((self.definitions.get(*place)?, known.size.as_ref().filter(|_| is_it)?))
+            if known.kind != resource.kind || known.group != resource.group {
+                return None;
+            }
+            Some((self.definitions.get(*place)?, known.size.as_ref()?))
         });
         let (definition, path) = declared.or_else(|| {
             self.definitions.iter().find_map(|definition| {

@@ -57,12 +57,11 @@ pub(super) fn guesses(candidate: MemberCandidate<'_>) -> Vec<Guess> {
         return Vec::new();
     };
     let controller = root.kind.clone();
-    if let Some(Family { cluster, part, .. }) =
-        candidate.family.filter(|_| !root.is_custom()).cloned()
-    {
-        return vec![Guess { cluster, part, controller, voter: true }];
-    }
     if !root.is_custom() {
+        if let Some(Family { cluster, part, .. }) = candidate.family.cloned() {
+            return vec![Guess { cluster, part, controller, voter: true }];
+        }
+
         let stem = ARBITER.iter().find_map(|ending| root.name.strip_suffix(ending));
         let cluster = stem.map_or_else(|| root.name.clone(), Str::from);
         return vec![Guess { cluster, part: "".into(), controller, voter: true }];

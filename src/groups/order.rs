@@ -15,6 +15,9 @@ pub(crate) fn predecessors(
 ) -> impl Iterator<Item = PodKey> {
     let (set, _) = pod.name.rsplit_once('-').unwrap_or_default();
     let key = |name: &str| PodKey::new(pod.namespace.clone(), name);
-    let own = ordinal(&pod.name).filter(|_| starts_in_order(&key(set))).unwrap_or(0);
+    let own = match ordinal(&pod.name) {
+        Some(own) if starts_in_order(&key(set)) => own,
+        _ => 0,
+    };
     (0..own).rev().take(ORDINALS_MAX).map(move |lower| key(&format!("{set}-{lower}")))
 }

@@ -180,7 +180,7 @@ impl Policy {
                 Some(_) => Vec::new(),
                 None => base.switched_rules.clone(),
             },
-            synchronous: base.synchronous.clone().filter(|_| self.rule.is_none()),
+            synchronous: if self.rule.is_none() { base.synchronous.clone() } else { None },
             rule_is_guess: base.rule_is_guess && self.rule.is_none(),
             is_rule_of_policy: self.rule.is_some(),
             why: match self.rule {

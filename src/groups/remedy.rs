@@ -393,7 +393,8 @@ fn filled(value: &Value, level: &str, term: &Value) -> Value {
         Value::Array(values) => values.iter().map(|value| filled(value, level, term)).collect(),
         Value::Object(fields) => {
             let name = |key: &String| if key == LEVEL { level.to_owned() } else { key.clone() };
-            let keys = term.get("matchLabelKeys").filter(|_| value["labelSelector"] == MEMBERS);
+            let selects_members = value["labelSelector"] == MEMBERS;
+            let keys = if selects_members { term.get("matchLabelKeys") } else { None };
             let keys = keys.map(|keys| ("matchLabelKeys".to_owned(), keys.clone()));
             let all = fields.iter().map(|(key, value)| (name(key), filled(value, level, term)));
             Value::Object(all.chain(keys).collect())

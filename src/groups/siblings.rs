@@ -53,7 +53,8 @@ impl Tie {
         let found = match peers(main, name) {
             // A list of peers is complete, so other ties are ignored if there is one.
             Some(peers) => [Some(peers), None],
-            None => [service, anti_affinity(labels, spec).filter(|_| is_part(1))],
+            None if is_part(1) => [service, anti_affinity(labels, spec)],
+            None => [service, None],
         };
         let program: Str = main.program().into();
         let tie = |(shared, family)| Self { program: program.clone(), shared, family };

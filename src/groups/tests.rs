@@ -181,9 +181,10 @@ fn every_field_of_a_remedy_exists_in_a_released_version_of_the_operator() {
             for (field, value) in remedy.fields() {
                 typed(field, value.as_ref(), &mut needed);
             }
-            let scheduler =
-                preset.scheduler.field.iter().filter(|_| remedy.scheduler_name.is_none());
-            needed.extend(scheduler.map(|field| (field.to_string(), &["string"][..])));
+            if remedy.scheduler_name.is_none() {
+                let scheduler = preset.scheduler.field.iter();
+                needed.extend(scheduler.map(|field| (field.to_string(), &["string"][..])));
+            }
             for (field, types) in needed {
                 let found = schema.fields.get(&field).map(|found| &**found);
                 let fits = found.is_some_and(|found| found == "any" || types.contains(&found));

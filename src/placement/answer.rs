@@ -36,7 +36,7 @@ pub(crate) enum Answer<'g> {
 impl GroupStanding<'_> {
     /// The group must come from a [`Census`](super::Census), which knows its operator.
     pub(crate) fn answer(&self, uids: &BTreeSet<Str>, cause: Cause<'_>) -> Answer<'_> {
-        let without_rule = self.pods.why_without_rule().filter(|_| !uids.is_empty());
+        let without_rule = if uids.is_empty() { None } else { self.pods.why_without_rule() };
         let doubt = self.failover_doubt(uids, cause).or(without_rule.cloned().map(Gap::Setting));
         match (self.serves(), self.verdict(State::Now, uids), doubt) {
             (Serves::No(_), ..) => Answer::Down,
@@ -53,7 +53,10 @@ impl GroupStanding<'_> {
 
     /// Why the operator may promote no replica, if the primary is among these pods.
     fn failover_doubt(&self, uids: &BTreeSet<Str>, cause: Cause<'_>) -> Option<Gap> {
-        let operator = self.operator.as_ref().filter(|_| self.awaits_operator_without(uids))?;
+        let operator = self.operator.as_ref()?;
+        if !self.awaits_operator_without(uids) {
+            return None;
+        }
         let is_lost = |node: &_| cause.hosts.is_some_and(|hosts| hosts.contains(*node));
         match operator.nodes.as_slice() {
             [] => Some(Gap::NoOperator),

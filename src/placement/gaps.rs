@@ -109,8 +109,11 @@ impl Gap {
         let is_overlaid = !changed_by(view.snapshot(), key, group).is_empty();
         gaps.extend(is_overlaid.then_some(Self::Overlay));
         // A single member stops with its domain, whichever that is.
-        let class = immediate_class(view, group).filter(|_| group.size(definition).0 > 1);
-        gaps.extend(class.map(Self::Provisioner));
+        if let Some(class) = immediate_class(view, group)
+            && group.size(definition).0 > 1
+        {
+            gaps.push(Self::Provisioner(class));
+        }
         for (level, _) in levels {
             let nodes = nodes_where(&|node| present.contains(node) && level.domain(node).is_none());
             let is_labelled = |name: &Str| {
@@ -131,9 +134,12 @@ impl Gap {
         if group.voters().any(|member| has_single_remote_copy(view, &member.pod)) {
             gaps.push(Self::DataLocation);
         }
-        let copies = group.doubt_about_copies(definition).filter(|_| group.size(definition).0 > 1);
-        let unknown = copies.filter(|fact| fact.origin == Origin::Unknown);
-        gaps.extend(unknown.map(|fact| Self::Copies(fact.text.as_str().into())));
+        if let Some(fact) = group.doubt_about_copies(definition)
+            && group.size(definition).0 > 1
+            && fact.origin == Origin::Unknown
+        {
+            gaps.push(Self::Copies(fact.text.as_str().into()));
+        }
         gaps.extend(group.doubt_about_rule().cloned().map(Self::Setting));
         gaps.extend(unknown_roles(view, key, group, definition));
         gaps.extend(lacks_primary(view, key, group, definition).then_some(Self::NoPrimary));

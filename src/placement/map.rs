@@ -155,15 +155,15 @@ impl Database {
         places: &BTreeMap<NodeIndex, usize>,
     ) -> Self {
         let voters = group.voters();
-        let primaries = group.pods.primaries().filter(|_| !view.snapshot().has_example_nodes());
-        let primaries: Vec<&Str> = primaries.map(|one| &one.pod.uid).collect();
+        let primaries: Vec<&Str> = group.pods.primaries().map(|one| &one.pod.uid).collect();
         let units = units(group.units.kind, &voters);
         let members = voters.iter().zip(units).filter_map(|(member, unit)| {
             Some(PlacedMember {
                 pod: member.pod.key.name.clone(),
                 host: *places.get(&member.node)?,
                 unit,
-                is_primary: primaries.contains(&&member.pod.uid),
+                is_primary: primaries.contains(&&member.pod.uid)
+                    && !view.snapshot().has_example_nodes(),
             })
         });
         let mut waiting: Vec<Str> =

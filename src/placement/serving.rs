@@ -96,23 +96,27 @@ impl GroupStanding<'_> {
 
             // Missing nodes alone do not prove an outage, because the dump may be incomplete.
             let unmet = UnmetRequirement { kind, working, needed: self.needed(), size };
-            return self
-                .gaps
-                .iter()
-                .find(|gap| matches!(gap, Gap::Nodes(_)))
-                .filter(|_| self.lacks_units() && lost.saturating_sub(doubtful) <= tolerance)
-                .cloned()
-                .or_else(|| self.growth_excuses(uids).filter(|_| state == State::Now))
-                .map_or(Serves::No(unmet), Serves::Unknown);
+            if let Some(gap) = self.gaps.iter().find(|gap| matches!(gap, Gap::Nodes(_)))
+                && self.lacks_units()
+                && lost.saturating_sub(doubtful) <= tolerance
+            {
+                return Serves::Unknown(gap.clone());
+            }
+            if state == State::Now
+                && let Some(gap) = self.growth_excuses(uids)
+            {
+                return Serves::Unknown(gap);
+            }
+            return Serves::No(unmet);
         }
 
         // A custom resource can make the rule stricter, with synchronous replicas or a consensus
         // mode. Without it, Quorate assumes that a majority is enough.
-        self.gaps
-            .iter()
-            .find(|gap| matches!(gap, Gap::CustomResource { sets_rule: true, .. }))
-            .filter(|_| working <= size / 2)
-            .map_or(Serves::Yes, |gap| Serves::Unknown(gap.clone()))
+        let sets_rule = |gap: &&Gap| matches!(gap, Gap::CustomResource { sets_rule: true, .. });
+        match self.gaps.iter().find(sets_rule) {
+            Some(gap) if working <= size / 2 => Serves::Unknown(gap.clone()),
+            _ => Serves::Yes,
+        }
     }
 
     /// Whether the database serves now. A failover that is due does not count.

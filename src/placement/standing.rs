@@ -152,7 +152,10 @@ impl<'a> GroupStanding<'a> {
         if stored.is_none_or(|stored| groups.only_helps(key, stored)) {
             return None;
         }
-        let definition = group.definition().filter(|_| !group.is_empty())?.clone();
+        if group.is_empty() {
+            return None;
+        }
+        let definition = group.definition()?.clone();
         let state =
             if census.purpose == Purpose::Placement { State::Placement } else { State::Now };
         let mut standing = Self::of_group(view, domains, key, group, definition, state);
@@ -359,7 +362,10 @@ fn node_racks(
 fn has_true_zones(view: &View<'_>, group: &Group) -> bool {
     let pairs = group.voters().map(|Member { pod, node, .. }| {
         let is_placed = !view.snapshot().rendered.contains(&pod.uid);
-        let value = group.fixed_zone(pod).filter(|_| is_placed)?;
+        if !is_placed {
+            return None;
+        }
+        let value = group.fixed_zone(pod)?;
         Some((value, view.nodes().info(*node).labels.get(ZONE)?))
     });
     let Some(pairs) = pairs.collect::<Option<BTreeSet<_>>>() else { return false };

@@ -108,7 +108,7 @@ impl<'g> Stops<'g> {
     /// The domains that may stop the group. Empty if it could not lose a member even when complete,
     /// because then its placement is not to blame.
     pub(crate) fn possible(&self) -> impl Iterator<Item = &Stop<'g>> + Clone {
-        self.all.iter().filter(|_| self.group.is_tolerant())
+        if self.group.is_tolerant() { self.all.iter() } else { [].iter() }
     }
 
     /// Like `possible`, without the domains that stop a dependency. Moving the group's own members

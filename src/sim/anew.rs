@@ -28,9 +28,11 @@ pub(super) fn start_over(cluster: &mut Objects, pods: &BTreeSet<PodKey>) -> Vec<
     let mut released = Objects::default();
     let mut volumes: BTreeMap<Str, Str> = BTreeMap::new();
     for claim in &mut cluster.persistent_volume_claims {
+        let Some(node) = claims.get(&claim.key()) else { continue };
         // No scheduler has a say in the volume of a claim without a class.
-        let node = claims.get(&claim.key()).filter(|_| !ClaimInfo::new(claim).class.is_empty());
-        let Some(node) = node else { continue };
+        if ClaimInfo::new(claim).class.is_empty() {
+            continue;
+        }
         volumes.insert(std::mem::take(&mut claim.spec.volume_name), node.clone());
         claim.metadata.annotations.retain(|key, _| key != BIND_COMPLETED && key != SELECTED_NODE);
         claim.metadata.creation_timestamp = None;

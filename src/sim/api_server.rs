@@ -69,11 +69,11 @@ impl ApiServer {
         let pod = key_of(op).and_then(|key| self.pods.get(key));
         let is_deletion = matches!(op, Op::DeletePod { .. } | Op::Evict { .. });
         let running = pod.filter(|pod| is_deletion && !pod.spec.node_name.is_empty());
-        let Some(pod) = running.filter(|_| rule(op, pod) == Ruling::Deleted) else {
-            return (self.call(op), None);
+        let mut pod = match running {
+            Some(running) if rule(op, pod) == Ruling::Deleted => running.clone(),
+            _ => return (self.call(op), None),
         };
 
-        let mut pod = pod.clone();
         pod.metadata.deletion_timestamp = Some(jiff::Timestamp::UNIX_EPOCH);
         let event = Some(self.update(pod.clone()));
         (CallResult { outcome: Outcome::Applied(None), pod: None, event }, Some(pod))
@@ -120,7 +120,10 @@ impl ApiServer {
         }
         // The API server answers a binding with a Status, not with the pod.
         let told = !matches!(op, Op::Bind { .. } | Op::Record { .. } | Op::Evict { .. });
-        let pod = key.filter(|_| told).and_then(|key| self.pods.get(key)).cloned().map(Box::new);
+        let pod = match key {
+            Some(key) if told => self.pods.get(key).cloned().map(Box::new),
+            _ => None,
+        };
         self.bound += usize::from(matches!(op, Op::Bind { .. }));
         let version = pod.as_ref().map(|pod| pod.metadata.resource_version.clone());
         CallResult { outcome: Outcome::Applied(version), pod, event }

@@ -318,8 +318,10 @@ fn domains(picture: &Snapshot) -> BTreeMap<NodeIndex, Vec<(usize, usize)>> {
             .iter()
             .filter_map(|node| Some((*node, domain(&picture.nodes().info(*node).labels, level)?)));
         let named: Vec<(NodeIndex, Vec<Str>)> = named.collect();
-        let several = named.iter().any(|(_, name)| *name != named[0].1);
-        for (node, name) in named.into_iter().filter(|_| several) {
+        if named.iter().all(|(_, name)| *name == named[0].1) {
+            continue;
+        }
+        for (node, name) in named {
             let next = numbers.len();
             let number = *numbers.entry((level, name)).or_insert(next);
             found.entry(node).or_default().push((level, number));

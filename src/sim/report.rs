@@ -310,7 +310,7 @@ fn spread(
             let mut domains: BTreeMap<(Option<&Str>, &Str), usize> = BTreeMap::new();
             for node in on.iter().filter_map(|node| snapshot.node(node)) {
                 // Two zones can have racks with the same name.
-                let zone = node.labels.get(ZONE).filter(|_| *key == RACK);
+                let zone = if *key == RACK { node.labels.get(ZONE) } else { None };
                 *domains.entry((zone, node.labels.get(key)?)).or_default() += 1;
             }
             let max = domains.values().copied().max()?;
@@ -336,10 +336,9 @@ fn workload(pod: &api::Pod, deployments: &BTreeMap<PodKey, Str>) -> Option<(Str,
     let owner = pod.metadata.controller()?;
     let namespace = pod.metadata.namespace.clone();
     let set = PodKey::new(namespace.clone(), owner.name.clone());
-    let deployment = deployments.get(&set).filter(|_| &*owner.kind == "ReplicaSet");
-    let name = match deployment {
-        Some(deployment) => format!("Deployment/{deployment}"),
-        None => format!("{}/{}", owner.kind, owner.name),
+    let name = match deployments.get(&set) {
+        Some(deployment) if &*owner.kind == "ReplicaSet" => format!("Deployment/{deployment}"),
+        _ => format!("{}/{}", owner.kind, owner.name),
     };
     Some((namespace, name.into()))
 }

@@ -81,8 +81,9 @@ pub(crate) fn rule(op: &Op, pod: Option<&api::Pod>) -> Ruling {
         return Ruling::Refused(500);
     }
     // A write to a claim or a volume is not about a pod.
-    let Some(pod) = pod.filter(|_| !matches!(op, Op::Write { .. })) else {
-        return Ruling::Refused(404);
+    let pod = match pod {
+        Some(pod) if !matches!(op, Op::Write { .. }) => pod,
+        _ => return Ruling::Refused(404),
     };
     let meta = &pod.metadata;
     match op {

@@ -72,7 +72,7 @@ impl Simulation {
         input.complete(&registry.presets().all().unwrap_or_default())?;
         let own = input.configuration();
         let Input { path, objects, experiment, notes, .. } = input;
-        let path = path.canonicalize().ok().filter(|_| experiment.is_some()).unwrap_or(path);
+        let path = if experiment.is_some() { path.canonicalize().unwrap_or(path) } else { path };
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let configuration = configuration.or(own.as_deref());
 

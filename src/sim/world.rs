@@ -175,7 +175,10 @@ impl SimulatedCluster {
             }
             progress(self);
             let next = self.under_way.next_at();
-            let wake = due.filter(|_| !self.is_quiet());
+            let wake = match due {
+                Some(due) if !self.is_quiet() => Some(due),
+                _ => None,
+            };
             let Some(at) = next.into_iter().chain(wake).min() else {
                 return;
             };

@@ -52,7 +52,9 @@ fn chain(mut lines: Vec<String>, checks: usize, undo: Vec<String>) -> Vec<String
 
     *last += " ||";
     let mut end = format!("{{ {}; false; }}", undo.join("; "));
-    if let Some(first) = lines.get_mut(checks).filter(|_| checks > 0) {
+    if checks > 0
+        && let Some(first) = lines.get_mut(checks)
+    {
         first.insert_str(0, "{ ");
         end += "; }";
     }

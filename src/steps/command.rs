@@ -206,9 +206,9 @@ impl Command {
     /// The line, with `program` in place of each `quorate`.
     pub(crate) fn line_with(&self, program: &str) -> String {
         let own = Self { reader: None, ..self.clone() }.to_string();
-        let own = match own.strip_prefix(QUORATE).filter(|_| self.program == QUORATE) {
-            Some(arguments) => format!("{program}{arguments}"),
-            None => own,
+        let own = match own.strip_prefix(QUORATE) {
+            Some(arguments) if self.program == QUORATE => format!("{program}{arguments}"),
+            _ => own,
         };
         match &self.reader {
             Some(_) if self.fallback.is_some() => self.to_string(),

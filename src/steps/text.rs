@@ -31,9 +31,9 @@ pub(crate) fn capital(text: &str) -> String {
         || word.contains(char::is_uppercase)
         || word == "kubectl";
     let mut letters = text.chars();
-    match letters.next().filter(|_| !is_name) {
-        Some(first) => format!("{}{}", first.to_uppercase(), letters.as_str()),
-        None => text.to_owned(),
+    match letters.next() {
+        Some(first) if !is_name => format!("{}{}", first.to_uppercase(), letters.as_str()),
+        _ => text.to_owned(),
     }
 }
 

@@ -185,10 +185,12 @@ impl ClusterGenerator {
             taken.extend(host);
             let runs = host.is_some() && self.chance.random_bool(0.4);
             // While a member restarts, somebody else may have taken its room.
-            if let Some(host) = host.filter(|_| runs || self.chance.random_bool(0.5)) {
+            if let Some(host) = host
+                && (runs || self.chance.random_bool(0.5))
+            {
                 self.hosts[host].left -= set.cpu;
             }
-            let node = host.filter(|_| runs).map(|host| self.hosts[host].name.clone());
+            let node = if runs { host.map(|host| self.hosts[host].name.clone()) } else { None };
             self.items.push(set.member(number, node.as_deref()));
             if set.disks {
                 self.add_disk(&set.claim(number), host);

@@ -82,7 +82,8 @@ impl DumpFile {
     /// error, and the verdict would be too good without it.
     pub(crate) fn require_whole(&self) -> Result<(), DecodeError> {
         let foreign = self.foreign.clone().map(|place| DecodeError::KindMissing { place });
-        let lost = self.skipped.first().cloned().or(foreign).filter(|_| self.objects.is_empty());
+        let lost =
+            if self.objects.is_empty() { self.skipped.first().cloned().or(foreign) } else { None };
         self.malformed.clone().or(lost).map_or(Ok(()), Err)
     }
 }

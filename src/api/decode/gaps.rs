@@ -146,8 +146,13 @@ impl InputGaps {
         let get = |namespace| all.get(&object_name(kind, namespace, name));
         let is_moved =
             || !self.is_folder && !self.places.contains_key(&object_name(kind, namespace, name));
-        (!all.is_empty())
-            .then(|| get(namespace).or_else(|| get("default").filter(|_| is_moved())))?
+        if all.is_empty() {
+            return None;
+        }
+        get(namespace).or_else(|| {
+            let found = get("default")?;
+            if is_moved() { Some(found) } else { None }
+        })
     }
 
     /// Notes which custom resources may be in a text that does not parse. It looks for the lines

@@ -145,13 +145,15 @@ impl<'a> Reading<'a> {
 
     /// Why the rule of the preset may be wrong for one of its parts, as a clause.
     pub(crate) fn doubt(self, part: &str) -> Option<&'a str> {
-        self.0["doubt"].as_str().filter(|_| self.is_about(part))
+        let doubt = self.0["doubt"].as_str()?;
+        if self.is_about(part) { Some(doubt) } else { None }
     }
 
     /// How many copies of the data a part has, and how many of them it needs.
     pub(crate) fn copies(self, part: &str) -> Option<(u32, u32)> {
         let number = |name: &str| u32::try_from(self.0["copies"][name].as_u64()?).ok();
-        number("factor").zip(number("needed")).filter(|_| self.is_about(part))
+        let copies = (number("factor")?, number("needed")?);
+        if self.is_about(part) { Some(copies) } else { None }
     }
 
     pub(crate) fn ceph_pools(self) -> impl Iterator<Item = ceph::Pool> {
@@ -211,7 +213,7 @@ pub(crate) fn is_switched_off(spec: &Value) -> bool {
 /// its first start on. Without pods and claims, nothing else tells a lost database from a new one.
 pub(super) fn note_start(group: &str, spec: &mut Value, status: &Value) {
     let has_run = group == "postgresql.cnpg.io" && !text(&status["currentPrimary"]).is_empty();
-    if let Some(fields) = spec.as_object_mut().filter(|_| has_run) {
+    if has_run && let Some(fields) = spec.as_object_mut() {
         fields.insert(HAS_RUN.to_owned(), true.into());
     }
 }

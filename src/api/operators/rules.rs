@@ -60,7 +60,9 @@ pub(super) fn cloudnative_pg(Resource { meta, spec, status, reading }: &mut Reso
     let annotation = |key: &str| meta.annotations.get(key).map_or("", Str::as_str);
     let synchronous = spec.pointer_mut("/postgresql/synchronous").and_then(Value::as_object_mut);
     let alpha = annotation("alpha.cnpg.io/failoverQuorum").to_ascii_lowercase();
-    if let Some(fields) = synchronous.filter(|_| !alpha.is_empty()) {
+    if !alpha.is_empty()
+        && let Some(fields) = synchronous
+    {
         fields.insert("failoverQuorum".to_owned(), json!(["1", "t", "true"].contains(&&*alpha)));
     }
 
@@ -237,7 +239,7 @@ pub(super) fn kafka(Resource { spec, reading, .. }: &mut Resource<'_>) -> Doubt 
 
 pub(super) fn percona_mongodb(Resource { spec, reading, .. }: &mut Resource<'_>) -> Doubt {
     let enabled =
-        |part: &Value| number(&part["size"]).filter(|_| part["enabled"] == true).unwrap_or(0);
+        |part: &Value| if part["enabled"] == true { number(&part["size"]).unwrap_or(0) } else { 0 };
     let votes = |set: &Value| {
         let own = number(&set["size"]).unwrap_or(0);
         own.saturating_add(enabled(&set["hidden"])).saturating_add(enabled(&set["arbiter"]))
@@ -255,8 +257,9 @@ pub(super) fn percona_mongodb(Resource { spec, reading, .. }: &mut Resource<'_>)
         reading["withoutVote"] = json!(silent);
     }
 
+    let sharding = &spec["sharding"];
     let config =
-        Some(&spec["sharding"]["configsvrReplSet"]).filter(|_| spec["sharding"]["enabled"] == true);
+        if sharding["enabled"] == true { Some(&sharding["configsvrReplSet"]) } else { None };
     let any = |holds: &dyn Fn(&Value) -> bool| list(&spec["replsets"]).chain(config).any(holds);
     let votes_outside =
         |node: &Value| number(&node["votes"]) != Some(0) || node["arbiterOnly"] == true;

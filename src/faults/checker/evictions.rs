@@ -104,6 +104,6 @@ impl Checker {
         let is_tied = mirror.nodes.values().any(|it| stores.ordered_elsewhere(pod, it).is_none());
         refusal
             .or_else(|| stores.hopeless(pod, node))
-            .or_else(|| stores.ordered_elsewhere(pod, node).filter(|_| is_tied))
+            .or_else(|| if is_tied { stores.ordered_elsewhere(pod, node) } else { None })
     }
 }

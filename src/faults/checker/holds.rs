@@ -171,10 +171,10 @@ impl Checker {
     }
 
     pub(super) fn check_hold(&mut self, write: &StoredWrite) {
-        let Some(StoredObject::Pod(hold)) = write.new.as_ref().filter(|_| is_hold(&write.key))
-        else {
+        let Some(StoredObject::Pod(hold)) = &write.new else { return };
+        if !is_hold(&write.key) {
             return;
-        };
+        }
         self.checks.count("S21");
         if !hold.spec.node_name.is_empty() || hold.spec.scheduling_gates.is_empty() {
             self.report("S21", format!("the hold {} may run", write.key), &[&write.key.name]);

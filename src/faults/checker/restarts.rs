@@ -180,7 +180,7 @@ impl Restart {
                     && pod.metadata.deletion_timestamp.is_none())
         });
         let is_in_time = self.unclaimed_since.is_none_or(|it| now.since(it) <= SUCCEEDED_WITHIN);
-        self.unclaimed_since = self.unclaimed_since.or(Some(now)).filter(|_| !is_claimed);
+        self.unclaimed_since = if is_claimed { None } else { self.unclaimed_since.or(Some(now)) };
         is_in_time
     }
 

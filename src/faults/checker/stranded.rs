@@ -227,7 +227,7 @@ impl Checker {
         let real = history.nodes.get(&PodKey::new("", node.clone()));
         let has_room = real.is_some_and(|real| fits(pod, real, bound().map(|it| &**it)));
         let unseen = bound().map(|it| it.metadata.uid.clone()).filter(|it| !known.contains(it));
-        let harmless = unseen.filter(|_| has_room).collect();
+        let harmless = if has_room { unseen.collect() } else { BTreeSet::new() };
         Some(VolumeOrder {
             process,
             pod: pod.key(),

@@ -53,10 +53,10 @@ impl ExtenderModel {
     }
 
     fn answer(&mut self, nodes: &[Str], is_healed: bool) -> ExtenderAnswer {
-        let refused = self.dice.pick(&[0, 0, 300, 700, 1000]).filter(|_| !is_healed);
+        let refused = self.dice.pick(&[0, 0, 300, 700, 1000]);
         let mut answer = ExtenderAnswer::default();
         for node in nodes.iter().cloned() {
-            if refused.is_some_and(|permille| self.dice.permille(*permille)) {
+            if !is_healed && refused.is_some_and(|permille| self.dice.permille(*permille)) {
                 answer.refused.entry("no disk".into()).or_default().push(node);
             } else {
                 answer.accepted.insert(node, self.dice.range(0, 5_000).cast_signed());

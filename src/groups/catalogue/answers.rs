@@ -23,7 +23,10 @@ impl Catalogue {
         mut found: Vec<Membership>,
     ) -> Vec<Membership> {
         let roles = self.roles.of_pod(candidate.namespace, candidate.name);
-        let Some(base) = found.first().filter(|_| !roles.is_empty()).cloned() else { return found };
+        if roles.is_empty() {
+            return found;
+        }
+        let Some(base) = found.first().cloned() else { return found };
         for role in roles {
             if role.is_complete {
                 found.clear();

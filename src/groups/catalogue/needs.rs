@@ -94,7 +94,10 @@ impl Catalogue {
         // A pod template has no ordinal, so it is not put into a shard. It keeps the preset's rule,
         // which assumes that any two pods may hold the same data.
         let is_pod = candidate.owner().is_some_and(|owner| owner.name != *candidate.name);
-        let Some(ordinal) = ordinal(candidate.name).filter(|_| is_paired && is_pod) else { return };
+        if !is_paired || !is_pod {
+            return;
+        }
+        let Some(ordinal) = ordinal(candidate.name) else { return };
         let why = "A shard needs its master or one of its replicas.";
         let mut need = Need::main(&membership.definition.part, Rule::Promotion, why)
             .guessing("the pods with the same ordinal have the same slots, as at creation");
@@ -114,7 +117,10 @@ impl Catalogue {
         policy: Option<usize>,
     ) -> Option<Vec<Membership>> {
         let engine = candidate.software?.engine()?;
-        let owner = candidate.owner().filter(|_| !candidate.runs_once)?;
+        if candidate.runs_once {
+            return None;
+        }
+        let owner = candidate.owner()?;
         let keeps_data = match &*owner.kind {
             "StatefulSet" => true,
             "ReplicaSet" => candidate.has_claims,
@@ -142,7 +148,10 @@ impl Catalogue {
             // database's name from roles or racks.
             let is_alone = need.database.is_none() && *base.key.cluster == *server.workload;
             let has_quorum = matches!(need.rule, Rule::Majority | Rule::Copies { .. });
-            if let Some(family) = candidate.family.filter(|_| is_alone && has_quorum) {
+            if is_alone
+                && has_quorum
+                && let Some(family) = candidate.family
+            {
                 base.key.cluster = family.cluster.clone();
                 if family.is_guess {
                     need = need.guessing("the StatefulSets that avoid each other are one database");
@@ -200,7 +209,10 @@ impl Catalogue {
 /// enough" if the operator promotes replicas of this pod's engine. Otherwise, returns nothing.
 fn promoted(server: &Server<'_>, base: &Definition) -> Vec<Need> {
     let engines = base.terms.promoted_engines;
-    let engine = server.software.filter(|_| !engines.is_empty()).and_then(|it| it.engine());
+    if engines.is_empty() {
+        return Vec::new();
+    }
+    let engine = server.software.and_then(|it| it.engine());
     let engine = engine.filter(|engine| engines.contains(&engine.name));
     let main = engine.and_then(|engine| engine.needs_of(server).into_iter().next());
     let main = main.filter(|need| need.is_main && need.rule == Rule::Promotion);

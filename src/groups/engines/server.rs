@@ -213,7 +213,10 @@ impl<'a> Server<'a> {
     }
 
     pub(super) fn ordinal(&self) -> Option<u32> {
-        ordinal(self.pod).filter(|_| self.pod != self.workload)?.checked_sub(self.first_ordinal)
+        if self.pod == self.workload {
+            return None;
+        }
+        ordinal(self.pod)?.checked_sub(self.first_ordinal)
     }
 
     /// Checks whether a label, or else the last word of the workload's name, gives the pod one of

@@ -230,9 +230,8 @@ fn postgresql(server: &Server<'_>) -> Vec<Need> {
 
     let modes = ["POSTGRES_SYNCHRONOUS_COMMIT_MODE", "POSTGRESQL_SYNCHRONOUS_COMMIT_MODE"];
     let waits = server.setting(&modes).is_none_or(|mode| !["off", "local"].contains(&mode.value));
-    let confirming = server
-        .setting(&["POSTGRES_NUM_SYNCHRONOUS_REPLICAS", "POSTGRESQL_NUM_SYNCHRONOUS_REPLICAS"])
-        .filter(|_| waits);
+    let counts = ["POSTGRES_NUM_SYNCHRONOUS_REPLICAS", "POSTGRESQL_NUM_SYNCHRONOUS_REPLICAS"];
+    let confirming = if waits { server.setting(&counts) } else { None };
     let is_repmgr = image.ends_with("repmgr") || server.preset == "bitnami-postgresql-ha";
     if is_repmgr || server.setting(&["REPMGR_PARTNER_NODES"]).is_some() {
         let why = "repmgr can promote a standby that does not reach the primary. To avoid two \
@@ -262,8 +261,9 @@ fn patroni(server: &Server<'_>) -> Need {
         document?.value.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(": "))
     };
     let is_on = |key| value(key).is_some_and(|value| ["true", "on", "quorum"].contains(&value));
-    let Some(document) = document.filter(|_| is_on("synchronous_mode")) else {
-        return need.assuming(ASYNCHRONOUS);
+    let document = match document {
+        Some(document) if is_on("synchronous_mode") => document,
+        _ => return need.assuming(ASYNCHRONOUS),
     };
     let count = value("synchronous_node_count").and_then(|count| count.parse().ok()).unwrap_or(1);
     need.terms.counting = Counting::Standbys { count, is_strict: is_on("synchronous_mode_strict") };

@@ -42,7 +42,8 @@ impl Definition {
 
     /// Returns the cluster-wide defaults, unless the database's own policy lists the level `key`.
     pub(crate) fn defaults_for(&self, key: &str) -> Option<&Defaults> {
-        self.defaults.as_deref().filter(|_| self.levels.iter().all(|rule| &*rule.key != key))
+        let defaults = self.defaults.as_deref()?;
+        if self.levels.iter().any(|rule| &*rule.key == key) { None } else { Some(defaults) }
     }
 
     /// The rule for a level: that of the database's policy, or else that of the defaults.

@@ -189,7 +189,9 @@ impl Roles {
             answers.sort_by_key(|answer| matches!(answer.reply, Reply::Pending {}));
             let found = question.roles(&answers).and_then(|found| {
                 let servers = asked.get(&(database.clone(), REDIS_REPLICATION.name));
-                if let Some(servers) = servers.filter(|_| *name == SENTINEL.name) {
+                if *name == SENTINEL.name
+                    && let Some(servers) = servers
+                {
                     redis::watch_these_servers(&outputs(&answers), &outputs(servers.values()))?;
                 }
                 Ok(found)

@@ -286,7 +286,9 @@ fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
         let may_lead = is_primary
             || replicas.iter().any(|replica| replica.pod == said.pod && replica.can_take_over());
         let mut needs = Vec::from_iter(may_lead.then(|| failover.clone()));
-        needs.extend(writes.clone().filter(|_| confirming.contains(&said.pod)));
+        if confirming.contains(&said.pod) {
+            needs.extend(writes.clone());
+        }
         let seat = Seat { control: &CONTROL, shard: 0, is_primary, may_lead, master_id: None };
         Role {
             is_primary,

@@ -218,7 +218,7 @@ impl SchedulerPod {
         let unscheduled = is("PodScheduled", "False").and_then(|one| text(&one["message"]));
         // Only the controller of nodes marks a pod as not ready whose containers are ready.
         let is_cut_off = is("Ready", "False").and(is("ContainersReady", "True")).is_some();
-        let node = text(&spec["nodeName"]).filter(|_| is_cut_off);
+        let node = if is_cut_off { text(&spec["nodeName"]) } else { None };
         let dead_node = node.map(|node| format!("its node {node} is not ready"));
         Self {
             namespace: text(&pod["metadata"]["namespace"]).unwrap_or_default(),

@@ -313,10 +313,10 @@ impl Lister<'_> {
     /// Lists a kind in all namespaces or, for a user who sees only the pods of one, in that one.
     async fn list_permitted(&self, path: &str, fields: Option<&str>) -> Result<Objects, ListError> {
         let everywhere = self.list(path, fields).await;
-        let is_forbidden = everywhere.as_ref().is_err_and(|error| error.is_answer(FORBIDDEN));
-        let Some(namespace) = self.listing.only_namespace.as_ref().filter(|_| is_forbidden) else {
+        if !everywhere.as_ref().is_err_and(|error| error.is_answer(FORBIDDEN)) {
             return everywhere;
-        };
+        }
+        let Some(namespace) = &self.listing.only_namespace else { return everywhere };
 
         match self.list(&in_namespace(path, namespace), fields).await {
             Err(error) if error.is_answer(NOT_FOUND) => everywhere,

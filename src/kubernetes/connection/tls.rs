@@ -38,7 +38,7 @@ pub(super) fn client_config(config: &Config) -> Result<ClientConfig, String> {
 
     // In a pod, kube reads the file again when the authority is rotated.
     let is_fixed = !config.accept_invalid_certs && config.root_cert_file.is_none();
-    if let Some(authorities) = config.root_cert.clone().filter(|_| is_fixed) {
+    if is_fixed && let Some(authorities) = config.root_cert.clone() {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(authorities.iter().map(|der| der.clone().into()));
         let inner = WebPkiServerVerifier::builder(roots.into())

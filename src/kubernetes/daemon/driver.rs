@@ -100,7 +100,9 @@ impl Driver {
             }
             self.report_policies();
             self.survey();
-            if let Some(shadow) = self.shadow.as_mut().filter(|_| self.process.is_synced()) {
+            if let Some(shadow) = &mut self.shadow
+                && self.process.is_synced()
+            {
                 shadow.advance(self.process.scheduler(), now);
             }
         }
@@ -110,9 +112,11 @@ impl Driver {
     async fn wait(&mut self, wake: Instant) -> Option<Question> {
         let now = self.clock.now();
         let survey = self.exposed.is_surveying().then(|| now.plus(SURVEY_TURN_MAX));
-        let shadow = self.shadow.as_ref().filter(|_| self.process.is_synced());
-        let until =
-            survey.into_iter().chain(shadow.and_then(ShadowLog::next_due)).fold(wake, Instant::min);
+        let shadow = match &self.shadow {
+            Some(shadow) if self.process.is_synced() => shadow.next_due(),
+            _ => None,
+        };
+        let until = survey.into_iter().chain(shadow).fold(wake, Instant::min);
         let mut question = None;
         tokio::select! {
             biased;
@@ -168,7 +172,9 @@ impl Driver {
                 }
             }
         }
-        if let Some(kind) = delivery.kind.filter(|_| delivery.told.synced) {
+        if delivery.told.synced
+            && let Some(kind) = delivery.kind
+        {
             self.health.synced(kind);
         }
         self.process.accept(self.clock.now(), delivery);

@@ -140,7 +140,10 @@ impl FeedRunner {
         let kind = &*self.source.name;
         tracing::debug!(kind, ?purpose, ?request, "Sending a request.");
         // The pages of an audit can be older than the watch.
-        let whole = self.context.whole_nodes.clone().filter(|_| matches!(purpose, Purpose::Watch));
+        let whole = match purpose {
+            Purpose::Watch => self.context.whole_nodes.clone(),
+            Purpose::Newest | Purpose::Audit => None,
+        };
         let answers = answers(
             self.context.client.clone(),
             &self.source,
@@ -209,7 +212,9 @@ impl FeedRunner {
             self.outage.end();
         }
         self.feed.hear(now, number, heard, rand::random());
-        if let Some(error) = error.filter(|_| !self.feed.watch().is_absent()) {
+        if let Some(error) = error
+            && !self.feed.watch().is_absent()
+        {
             let kind = &*self.source.name;
             let needs_person = match wire::failure(&error).code {
                 // Before the first list, the address, the certificate or the role is likely wrong.

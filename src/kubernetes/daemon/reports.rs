@@ -189,7 +189,9 @@ impl ReportWriter {
         let not_after = self.clock.now().plus(DEADLINE);
         let permit = Permit::in_any_term(self.clock, &self.tenure, not_after);
         let answer = self.ask("policy_status", written, &permit).await;
-        if let Some(warning) = patch.warning.as_ref().filter(|_| answer.label() == "done") {
+        if let Some(warning) = &patch.warning
+            && answer.label() == "done"
+        {
             let wall = Timestamp::now();
             let name = requests::event_name(&patch.policy, self.state().next_event(wall));
             let written = requests::policy_event(patch, warning, &name, &self.instance, wall);

@@ -129,7 +129,11 @@ fn some_requirement() -> impl Strategy<Value = LabelSelectorRequirement> {
     ("[a-c]", 0_usize..4, values).prop_map(|(key, operator, values)| LabelSelectorRequirement {
         key: key.into(),
         operator: ["In", "NotIn", "Exists", "DoesNotExist"][operator].into(),
-        values: values.into_iter().filter(|_| operator < 2).map(Into::into).collect(),
+        values: if operator < 2 {
+            values.into_iter().map(Into::into).collect()
+        } else {
+            Default::default()
+        },
     })
 }
 

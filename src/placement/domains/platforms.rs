@@ -67,7 +67,7 @@ pub(super) fn levels(view: &View<'_>) -> Option<Vec<LevelDomains>> {
     let mut levels = vec![plain(REGION), level(zone_key, &|labels, _| zones.name(labels))];
     levels.extend(within.into_iter().map(|key| {
         level(key, &|labels, node| {
-            let group = labels.get(PLACEMENT_GROUP).filter(|_| key == PARTITION);
+            let group = if key == PARTITION { labels.get(PLACEMENT_GROUP) } else { None };
             // Platforms label only some types of machines. The others share nothing that is known.
             let own = labels.get(key).or((key != RACK).then_some(node))?;
             let zone = zones.name(labels);

@@ -94,10 +94,10 @@ impl GroupStanding<'_> {
     /// How many units the group can lose now, if its doubt turns out well.
     pub(in crate::placement) fn may_lose(&self) -> u32 {
         let up = || self.availability.up.placed();
-        match self.doubt.as_ref().filter(|_| !self.is_down()) {
-            Some(Gap::Quorum | Gap::Setting(_)) => up().saturating_sub(1),
-            Some(Gap::Release) => up(),
-            Some(Gap::NoExampleNode) => self.units.tolerance,
+        match &self.doubt {
+            Some(Gap::Quorum | Gap::Setting(_)) if !self.is_down() => up().saturating_sub(1),
+            Some(Gap::Release) if !self.is_down() => up(),
+            Some(Gap::NoExampleNode) if !self.is_down() => self.units.tolerance,
             _ => match &self.established {
                 // A new shard has nothing to lose yet.
                 Some(old) if old.size == 0 => self.units.tolerance,
@@ -150,7 +150,9 @@ pub(super) fn doubt(
     }
     // Engines guess the layout of a database from the size of its StatefulSet.
     let sets = view.snapshot().forbidden.iter().find(|kind| *kind == "statefulsets.apps");
-    if let Some(sets) = sets.filter(|_| group.definition.rule_is_guess) {
+    if group.definition.rule_is_guess
+        && let Some(sets) = sets
+    {
         return Some(Gap::Forbidden([sets.clone()].into()));
     }
     if !group.definition.terms.spans_releases {

@@ -105,7 +105,10 @@ impl Plans {
             plan.inspect(|plan| all[*plan].objects.replica_sets.push(set.clone())).is_none()
         });
         cluster.persistent_volume_claims.retain(|claim| {
-            let plan = claims.get(&claim.key()).filter(|_| claim.spec.volume_name.is_empty());
+            if !claim.spec.volume_name.is_empty() {
+                return true;
+            }
+            let plan = claims.get(&claim.key());
             plan.inspect(|plan| all[**plan].objects.persistent_volume_claims.push(claim.clone()))
                 .is_none()
         });
@@ -209,7 +212,10 @@ fn namespace_in(namespace: &Str, round: u32) -> Str {
 }
 
 fn move_all<T: Object>(objects: &mut [T], round: u32) {
-    for meta in objects.iter_mut().map(Object::meta_mut).filter(|_| round > 0) {
+    if round == 0 {
+        return;
+    }
+    for meta in objects.iter_mut().map(Object::meta_mut) {
         let ObjectMeta { namespace, uid, owner_references, .. } = meta;
         *namespace = namespace_in(namespace, round);
         let owners = owner_references.iter_mut().map(|owner| &mut owner.uid);

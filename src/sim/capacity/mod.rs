@@ -127,8 +127,9 @@ impl Planner<'_> {
                 && usize::try_from(zone.room).is_ok_and(|it| it < template.pods.len())
         };
         let fullest = capacity.zones.iter().filter(is_short).min_by_key(|zone| zone.room);
-        capacity.limit =
-            fullest.filter(|_| capacity.obstacle.is_none() || capacity.fit == 0).cloned();
+        if capacity.obstacle.is_none() || capacity.fit == 0 {
+            capacity.limit = fullest.cloned();
+        }
         Ok((capacity, caveats))
     }
 
@@ -155,7 +156,9 @@ impl Planner<'_> {
             plan.add = search(count - plan.copies_left)?.add;
         }
 
-        if let Some(copy) = template.copies().next().filter(|_| plan.is_safe == Some(false)) {
+        if plan.is_safe == Some(false)
+            && let Some(copy) = template.copies().next()
+        {
             let pods = trial.prepare(copy?)?;
             caveats.closed_zones = Zones::new(self, &trial.view())?.room_for(&pods, &trial.view());
             caveats.closed_zones.retain(|zone| zone.resource.is_none());

@@ -24,7 +24,7 @@ pub(super) fn complete_nodes(groups: &mut [NodeGroup], cluster: &Objects) -> BTr
     let usual = names.into_iter().filter_map(|name| {
         installed().filter(|driver| driver.name == *name).nth(cluster.nodes.len() / 2).cloned()
     });
-    let usual: Vec<_> = usual.filter(|_| !cluster.nodes.is_empty()).collect();
+    let usual: Vec<_> = if cluster.nodes.is_empty() { Vec::new() } else { usual.collect() };
 
     let mut used = BTreeSet::new();
     for group in groups {

@@ -79,8 +79,8 @@ pub(super) fn derive_workloads(
                 None => Ok(sets),
             }
         });
-        let mut derived_sets = derived.iter().flatten().filter(|_| skips_broken);
-        if let Some(problem) = derived_sets.find_map(|set| wrong_replicas(set.spec.replicas)) {
+        let wrong = derived.iter().flatten().find_map(|set| wrong_replicas(set.spec.replicas));
+        if skips_broken && let Some(problem) = wrong {
             broken.insert(name(resource), problem);
             continue;
         }

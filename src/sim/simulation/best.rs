@@ -56,7 +56,7 @@ impl Simulation {
         let (mut objects, pods, _) =
             self.expand(self.objects_of(run), &profile.scheduler_name, Strategy::Exact)?;
         let mut storage = Storage::new(&objects);
-        storage.settle(&pods);
+        storage.provision_at_once(&pods);
         storage.store_in(&mut objects);
 
         let mut picture = picture(&objects, objects.pods.iter(), &self.settings.presets);

@@ -43,7 +43,7 @@ impl Level {
             // A domain gets one member too many only if all others have at most `skew` fewer.
             let is_safe = |skew: &u32| (count - 1) * (tolerance + 1 - skew) + tolerance >= size;
             let counts_pods = group.units.kind == UnitKind::Voters;
-            let loosest = || (1..=tolerance).rev().filter(|_| counts_pods).find(is_safe);
+            let loosest = || if counts_pods { (1..=tolerance).rev().find(is_safe) } else { None };
             let has_copy_in_each = group.pods.label_of_racks(&group.definition) == Some(&level.key)
                 && matches!(group.rule, Rule::Copies { factor, .. } if factor <= count);
             let label = |node| view.nodes().info(node).labels.get(&level.key);

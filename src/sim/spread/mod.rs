@@ -187,9 +187,11 @@ impl Spread {
                 when_unsatisfiable: if is_hard { "DoNotSchedule" } else { "ScheduleAnyway" }.into(),
                 label_selector: Some(selector.clone()),
                 node_taints_policy: (!self.nodes_may_fail).then(|| "Honor".into()),
-                min_domains: i32::try_from(level.values.min(DOMAINS_MIN as usize))
-                    .ok()
-                    .filter(|_| keeps_domains),
+                min_domains: if keeps_domains {
+                    i32::try_from(level.values.min(DOMAINS_MIN as usize)).ok()
+                } else {
+                    None
+                },
                 ..TopologySpreadConstraint::default()
             });
             if is_hard && level.is_enough {

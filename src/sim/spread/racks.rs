@@ -36,7 +36,10 @@ impl Rack {
         let racks = group.racks();
         let position = racks.iter().position(|rack| Some(*rack) == membership.rack.as_ref())?;
         let is_free = usable.is_subset(&eligible_nodes(&PodInfo::of_object(pod), view));
-        let domains = domains.levels.iter().filter(|_| is_free).find_map(|level| {
+        if !is_free {
+            return Some(Self { position, racks: racks.len(), domains: None });
+        }
+        let domains = domains.levels.iter().find_map(|level| {
             let label = |node| view.nodes().info(node).labels.get(&level.key).cloned();
             let values: BTreeSet<Str> = usable.iter().filter_map(label).collect();
             (values.len() >= racks.len()).then(|| (level.key.clone(), values))

@@ -77,7 +77,8 @@ fn minutes_waited(site: &mut Site) -> u32 {
 fn pods_that_are_older_than_their_wait_await_the_nodes_that_are_starting() {
     for (minutes, is_refused) in [(0, false), (20, false), (20, true)] {
         let mut site = pending(with_disk, minutes);
-        for ordinal in (0..3).filter(|_| is_refused) {
+        let refused = if is_refused { 3 } else { 0 };
+        for ordinal in 0..refused {
             let mut pod = site.api.pod(&PodKey::new("default", format!("db-{ordinal}"))).cloned();
             let meta = &mut pod.as_mut().unwrap().metadata;
             let time = meta.creation_timestamp;
@@ -162,7 +163,9 @@ fn a_member_that_can_share_a_host_waits_briefly_and_one_with_data_not_at_all() {
         let now = site.ago(0);
         site.show_node("a3", now, &[NOT_READY]);
         ["a1", "a2"].into_iter().for_each(|name| site.show_node(name, now, &[]));
-        (0..3).filter(|_| has_data).for_each(|ordinal| site.add_volume(ordinal, &[]));
+        if has_data {
+            (0..3).for_each(|ordinal| site.add_volume(ordinal, &[]));
+        }
         assert_eq!(minutes_waited(&mut site), expected, "{case}");
     };
     check("young pods", 0, false, 3);

@@ -199,8 +199,10 @@ impl Script {
     /// The node label of a level, which may be a word such as `zone`.
     pub(crate) fn label_of(&self, level: &Str) -> Str {
         let word = if level == "node" { "host" } else { level };
-        let named = self.levels.iter().find(|key| words::level(key) == word);
-        named.filter(|_| self.domains(level).is_empty()).unwrap_or(level).clone()
+        match self.levels.iter().find(|key| words::level(key) == word) {
+            Some(named) if self.domains(level).is_empty() => named.clone(),
+            _ => level.clone(),
+        }
     }
 
     /// The values of a label on the nodes.

@@ -37,7 +37,7 @@ impl Storage {
     pub(crate) fn next_order(&self, key: &PodKey) -> Option<Order> {
         let claim = self.claims.get(key).map(ClaimInfo::new)?;
         let waits = !claim.terminating && self.partner(&claim).is_none();
-        self.order(&claim).filter(|_| waits)
+        if waits { self.order(&claim) } else { None }
     }
 
     /// The volume of the claim, bound or about to be bound.
@@ -84,7 +84,7 @@ impl Storage {
         if !claim.volume.is_empty() || waits || !class.creates_volumes() {
             return None;
         }
-        let node = claim.selected_node.clone().filter(|_| class.waits_for_consumer);
+        let node = if class.waits_for_consumer { claim.selected_node.clone() } else { None };
         Some(Order { claim: claim.key.clone(), uid: claim.uid.clone(), node })
     }
 

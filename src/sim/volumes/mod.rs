@@ -155,7 +155,7 @@ impl Storage {
     }
 
     /// Does at once what the controllers do for these pods before a scheduler decides.
-    pub(super) fn settle(&mut self, pods: &[api::Pod]) {
+    pub(super) fn provision_at_once(&mut self, pods: &[api::Pod]) {
         pods.iter().flat_map(ephemeral_claims).for_each(|claim| _ = self.create_claim(claim));
         for claim in self.unbound().cloned().collect::<Vec<_>>() {
             if let (_, Some(order)) = self.sync(&claim) {

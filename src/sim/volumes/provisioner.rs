@@ -183,7 +183,10 @@ impl Storage {
         let is_given_back =
             matches!(trouble, ProvisioningFailure::NoRoom { .. } | ProvisioningFailure::NoNode(_));
         self.troubles.insert(order.claim.clone(), trouble);
-        let claim = self.claims.get(&order.claim).filter(|_| is_given_back);
+        if !is_given_back {
+            return Vec::new();
+        }
+        let claim = self.claims.get(&order.claim);
         let selected = |claim: &&api::PersistentVolumeClaim| {
             order.node.is_some()
                 && claim.metadata.annotations.get(SELECTED_NODE) == order.node.as_ref()

@@ -68,7 +68,7 @@ impl<'a> Node<'a> {
             Some((first.parse().ok()?, last.parse().ok()?))
                 .filter(|(first, last)| first <= last && *last < SLOTS)
         });
-        let master = Some(*master).filter(|_| !flags.contains(&"master"));
+        let master = if flags.contains(&"master") { None } else { Some(*master) };
         let place = Place { master, slots: slots.collect::<Option<_>>()? };
         Some((*id, Self { place, flags, link, is_migrating }))
     }

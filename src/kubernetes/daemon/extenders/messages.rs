@@ -63,9 +63,9 @@ impl Filtered {
             return Err(plain(&error));
         }
         let names: Option<BTreeSet<Str>> = fields.get("NodeNames")?;
-        let passed = match names.filter(|_| extender.node_cache_capable) {
-            Some(names) => names,
-            None => {
+        let passed = match names {
+            Some(names) if extender.node_cache_capable => names,
+            _ => {
                 let nodes: Vec<Fields<'_>> = fields.get::<Fields<'_>>("Nodes")?.get("items")?;
                 let name =
                     |node: &Fields<'_>| node.get::<Fields<'_>>("metadata")?.get::<Str>("name");

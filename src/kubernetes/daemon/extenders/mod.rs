@@ -157,9 +157,11 @@ impl ExtenderCalls {
     }
 
     fn body(&self, question: &Question, endpoint: &Endpoint, nodes: &[Str]) -> Vec<u8> {
-        match self.whole_nodes.as_ref().filter(|_| !endpoint.extender.node_cache_capable) {
-            Some(whole) => messages::with_nodes(&question.pod, &whole.get(nodes)),
-            None => messages::with_names(&question.pod, nodes),
+        match &self.whole_nodes {
+            Some(whole) if !endpoint.extender.node_cache_capable => {
+                messages::with_nodes(&question.pod, &whole.get(nodes))
+            }
+            _ => messages::with_names(&question.pod, nodes),
         }
     }
 }

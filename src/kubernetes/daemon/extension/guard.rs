@@ -133,7 +133,7 @@ impl Bookkeeper {
             let open = waiting.drain(..).filter(|(_, reply)| !reply.is_closed());
             let (batch, replies): (Vec<EvictionRequest>, Vec<Reply>) = open.unzip();
 
-            let outcomes = timeout(REVIEW_TIMEOUT, self.settle(batch)).await;
+            let outcomes = timeout(REVIEW_TIMEOUT, self.decide_and_record(batch)).await;
             // There is no receiver if the API server has stopped waiting.
             match outcomes.unwrap_or_else(|elapsed| Err(elapsed.to_string().into())) {
                 Ok(outcomes) => {
@@ -148,7 +148,10 @@ impl Bookkeeper {
 
     /// Decides on the known ledger. The outcomes count if the write shows that it was current, or,
     /// without a write, if it has just been read.
-    async fn settle(&mut self, batch: Vec<EvictionRequest>) -> Result<Vec<Outcome>, Failure> {
+    async fn decide_and_record(
+        &mut self,
+        batch: Vec<EvictionRequest>,
+    ) -> Result<Vec<Outcome>, Failure> {
         for _ in 0..WRITES_MAX {
             let is_fresh = self.known.is_none();
             let mut object = match self.known.take() {

@@ -153,7 +153,9 @@ impl<'a> Judge<'a> {
         };
         let database = self.databases.entry(name_of(key)).or_insert(new);
         database.counted_until = database.counted_until.min(from);
-        database.ordered = database.ordered.filter(|_| from > now);
+        if from <= now {
+            database.ordered = None;
+        }
     }
 
     pub(crate) fn stop_counting(&mut self, key: &GroupKey, now: Instant) {

@@ -49,7 +49,9 @@ impl World<'_> {
         let boots = host.boots;
 
         let mut delay = self.times.application;
-        if let Some(&index) = self.owners.get(&id.uid).filter(|_| self.is_member(id)) {
+        if let Some(&index) = self.owners.get(&id.uid)
+            && self.is_member(id)
+        {
             let mut groups = self.script.replicas[index].memberships.iter();
             let copies = self.slots[index].data_at.is_none()
                 && groups.any(|membership| self.judge.has_data(&membership.key, self.now));

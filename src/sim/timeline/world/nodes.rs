@@ -115,7 +115,10 @@ impl World<'_> {
 
     /// Starts the time after which a pod on an unreachable node is deleted.
     pub(super) fn start_toleration(&mut self, id: &PodId) {
-        let Some(pod) = self.pod(id).filter(|_| !self.is_daemon(id)) else { return };
+        let Some(pod) = self.pod(id) else { return };
+        if self.is_daemon(id) {
+            return;
+        }
         let Some(host) = self.hosts.get(&pod.spec.node_name) else { return };
 
         let taint = taint(UNREACHABLE, NO_EXECUTE);

@@ -59,7 +59,7 @@ pub(super) fn remove_role(pod: &mut api::Pod, membership: &Membership) {
 /// The label of the primary, if the database has only one.
 fn role_of(membership: &Membership) -> Option<&Role> {
     let definition = &membership.definition;
-    definition.role.as_ref().filter(|_| definition.rule != Rule::MastersMajority)
+    if definition.rule == Rule::MastersMajority { None } else { definition.role.as_ref() }
 }
 
 fn set_label(metadata: &mut api::ObjectMeta, key: &Str, value: Option<&str>) {

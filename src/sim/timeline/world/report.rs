@@ -170,7 +170,7 @@ impl StrategyReport {
 
     /// The times of the databases that the cluster has from the start; none without any.
     pub(crate) fn existing_times(&self) -> Option<&DatabaseTimes> {
-        self.plans.get(EXISTING).filter(|_| !self.existing.is_empty())
+        if self.existing.is_empty() { None } else { self.plans.get(EXISTING) }
     }
 
     pub(crate) fn figures(&self) -> Figures {

@@ -165,7 +165,7 @@ impl<'a> World<'a> {
 
         let mut pod = self.next_pod(index);
         let is_first = self.slots[index].generation == 0;
-        if let Some(host) = self.hosts.get(&replica.pod.spec.node_name).filter(|_| is_first) {
+        if is_first && let Some(host) = self.hosts.get(&replica.pod.spec.node_name) {
             pod.spec.node_name = replica.pod.spec.node_name.clone();
             pod.metadata.labels = replica.pod.metadata.labels.clone();
             set_ready(&mut pod, host.is_up());
@@ -253,7 +253,10 @@ impl<'a> World<'a> {
 
         if replica.is_member() {
             let node = pod.map(|pod| &pod.spec.node_name).filter(|node| !node.is_empty());
-            let serves = node.filter(|_| pod.is_some_and(|pod| self.is_serving(pod)));
+            let serves = match pod {
+                Some(pod) if !is_pending && self.is_serving(pod) => node,
+                _ => None,
+            };
             // A member with data that has a node is ready, restarts, or waits for an outage to
             // end. So does one whose volume only nodes without power reach.
             let excused = slot

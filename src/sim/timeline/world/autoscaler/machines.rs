@@ -120,7 +120,9 @@ impl World<'_> {
         self.delete_machine(name);
 
         for pod in pods {
-            if let Some(&replica) = self.owners.get(&pod.uid).filter(|_| self.is_daemon(&pod)) {
+            if let Some(&replica) = self.owners.get(&pod.uid)
+                && self.is_daemon(&pod)
+            {
                 self.slots[replica].is_wanted = false;
             }
             self.remove_pod(&pod);

@@ -82,9 +82,11 @@ impl World<'_> {
         allows: impl Fn(&Str) -> bool,
     ) -> bool {
         // A snapshot keeps no tolerations and no affinities of a running pod.
-        let pod = match self.api.pod(&pod.key).filter(|_| !pod.node_name.is_empty()) {
-            Some(running) => Arc::new(PodInfo::new(&running.created_again())),
-            None => pod.clone(),
+        let pod = match self.api.pod(&pod.key) {
+            Some(running) if !pod.node_name.is_empty() => {
+                Arc::new(PodInfo::new(&running.created_again()))
+            }
+            _ => pod.clone(),
         };
         let view = self.cluster.view();
         let filtered = self.schedulers.filters.filter(&pod, &view).unwrap_or_default();

@@ -22,7 +22,10 @@ impl Upgrade {
     }
 
     pub(crate) fn step(&mut self, world: &mut World<'_>) {
-        let Some(old) = self.old.last().filter(|_| self.next_step <= world.now) else { return };
+        if world.now < self.next_step {
+            return;
+        }
+        let Some(old) = self.old.last() else { return };
         self.next_step = world.now.plus(POLL);
         wake(world, self.next_step);
         let Some(pool) = world.autoscaler.pool_of(old) else {
