@@ -11,6 +11,7 @@ use crate::model::Labels;
 
 /// The four lists of pod affinity terms that a pod can have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[expect(clippy::enum_variant_names, reason = "these are the terms of Kubernetes")]
 pub enum TermKind {
     RequiredAffinity,
     RequiredAntiAffinity,
