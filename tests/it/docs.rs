@@ -14,6 +14,9 @@ use crate::command::run;
 const FOREIGN: [&str; 2] = ["target", ".git"];
 /// The pages directly in `docs/` can be read in one sitting.
 const MANUAL_WORDS_MAX: usize = 10_000;
+/// All of `docs/`, so that the limit of the manual cannot be met by moving words. It leaves about
+/// 1,000 words for new features.
+const DOCS_WORDS_MAX: usize = 51_800;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -41,6 +44,10 @@ fn documents() -> Vec<PathBuf> {
     assert!(found.len() > 20, "the documents were not found");
     found.sort();
     found
+}
+
+fn words(pages: impl Iterator<Item = PathBuf>) -> usize {
+    pages.map(|page| fs::read_to_string(page).unwrap().split_whitespace().count()).sum()
 }
 
 /// The targets of the links of a text.
@@ -104,10 +111,30 @@ fn a_broken_link_is_found() {
 #[test]
 fn the_manual_is_short() {
     let manual = root().join("docs");
-    let pages = documents().into_iter().filter(|page| page.parent() == Some(&manual));
-    let words = pages.map(|page| fs::read_to_string(page).unwrap().split_whitespace().count());
-    let words: usize = words.sum();
+    let words = words(documents().into_iter().filter(|page| page.parent() == Some(&manual)));
     assert!(words <= MANUAL_WORDS_MAX, "{words} words: move details to docs/reference");
+}
+
+#[test]
+fn all_docs_together_are_short() {
+    let docs = root().join("docs");
+    let words = words(documents().into_iter().filter(|page| page.starts_with(&docs)));
+    assert!(words <= DOCS_WORDS_MAX, "{words} words: cut a topic or a repetition");
+}
+
+#[test]
+fn no_page_for_users_links_to_a_readme_in_src() {
+    for document in documents() {
+        let page = document.strip_prefix(root()).unwrap();
+        let is_for_users = ["README.md", "deploy", "docs"].iter().any(|it| page.starts_with(it));
+        if is_for_users && !page.starts_with("docs/development") {
+            let text = fs::read_to_string(&document).unwrap();
+            for link in links(&text) {
+                let is_in_src = link.trim_start_matches("../").starts_with("src/");
+                assert!(!(is_in_src && link.contains("README.md")), "{}: {link}", page.display());
+            }
+        }
+    }
 }
 
 #[test]
@@ -117,7 +144,7 @@ fn the_manual_has_each_database_plugin_with_its_weight() {
     let own =
         registry.iter().filter(|plugin| plugin.base == quorate::internal::config::Base::Database);
     for plugin in own {
-        let row = rows.iter().find(|row| row[0].starts_with(&format!("[{}]", plugin.name)));
+        let row = rows.iter().find(|row| row[0] == plugin.name);
         let weight = row.unwrap_or_else(|| panic!("{} is missing", plugin.name))[1].parse().ok();
         let scores = plugin.points.contains(&quorate::internal::config::Point::Score);
         assert_eq!(weight, scores.then_some(plugin.weight), "{}", plugin.name);
@@ -128,8 +155,8 @@ fn the_manual_has_each_database_plugin_with_its_weight() {
 fn the_table_of_alerts_has_all_alerts_of_the_chart() {
     let rules = read("deploy/chart/files/alerts.yaml");
     let alerts = rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: "));
-    let written = table(&read("docs/reference/metrics.md"), "| alert | meaning |");
-    let written = written.iter().filter_map(|row| row[0].split(['[', ']']).nth(1));
+    let written = table(&read("docs/reference/metrics.md"), "| about | alerts |");
+    let written = written.iter().flat_map(|row| row[1].split(['[', ']']).skip(1).step_by(2));
     assert_eq!(written.collect::<BTreeSet<_>>(), alerts.collect());
 }
 
