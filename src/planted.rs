@@ -293,12 +293,12 @@ mod switch {
 
     /// Whether this bug is switched on in this thread.
     #[inline(always)]
-    pub const fn planted(_: Bug) -> bool {
+    pub(crate) const fn planted(_: Bug) -> bool {
         false
     }
 
     /// Switches a bug on in this thread, or all off.
-    pub fn plant(_: Option<Bug>) {}
+    pub(crate) fn plant(_: Option<Bug>) {}
 }
 
 pub(crate) use switch::{plant, planted};
