@@ -6,7 +6,7 @@
 pub mod analysis {
     pub mod audit {
         pub use crate::analysis::audit::{
-            Acceptances, AuditQuestion, AuditReport, Finding, Loss, Remedy, audit,
+            Acceptances, AuditQuestion, AuditReport, Finding, FindingKind, Loss, Remedy, audit,
         };
     }
 

@@ -106,53 +106,65 @@ impl Effect {
         self <= Self::NoFailover || matches!(self, Self::ShortOfMembers | Self::NotStarted)
     }
 
-    /// What the effect is said of, and its words. `is` and `has` become `are` and `have`.
-    pub(crate) fn words(self) -> (Subject, &'static str) {
+    pub(crate) fn subject(self) -> Subject {
+        self.words().0
+    }
+
+    /// The words for so many subjects, such as `are down`.
+    pub(crate) fn predicate(self, subjects: usize) -> String {
+        let (_, [singular, plural], rest) = self.words();
+        format!("{} {rest}", if subjects == 1 { singular } else { plural })
+    }
+
+    /// What the effect is said of, the singular and the plural of its verb, and its other words.
+    fn words(self) -> (Subject, [&'static str; 2], &'static str) {
+        const IS: [&str; 2] = ["is", "are"];
+        const HAS: [&str; 2] = ["has", "have"];
         use Subject::{Database, Node, Object, Pod};
         match self {
-            Self::Down => (Database, "is down"),
-            Self::MayBeDown => (Database, "may be down"),
-            Self::NoWrites => (Database, "may be unable to take writes"),
-            Self::MissingPods => (Database, "is missing pods"),
-            Self::Pending => (Pod, "has no node"),
-            Self::InDownZone => (Database, "has pods in a zone that is down"),
-            Self::Stuck => (Pod, "is on a node that is down"),
-            Self::NotWorking => (Pod, "is not working"),
-            Self::OneFromStopping => (Database, "is one failure from stopping"),
-            Self::NoFailover => (Database, "has no automatic failover now"),
-            Self::LosesData => (Database, "would lose data"),
-            Self::Stops => (Database, "would stop"),
-            Self::BecomesReadOnly => (Database, "would be read-only"),
-            Self::BecomesUnreachable => (Database, "would be unreachable"),
-            Self::DrainStops => (Database, "can be stopped by a drain"),
-            Self::ShortOfMembers => (Database, "is short of members"),
-            Self::NotStarted => (Database, "has not started yet"),
-            Self::MayLackMembers => (Database, "may lack members"),
-            Self::BlocksDrain => (Node, "cannot be drained"),
-            Self::MayStop => (Database, "might stop"),
-            Self::MayBlockDrain => (Object, "may block a drain"),
-            Self::BadPolicy => (Object, "is not working as written"),
+            Self::Down => (Database, IS, "down"),
+            Self::MayBeDown => (Database, ["may"; 2], "be down"),
+            Self::NoWrites => (Database, ["may"; 2], "be unable to take writes"),
+            Self::MissingPods => (Database, IS, "missing pods"),
+            Self::Pending => (Pod, HAS, "no node"),
+            Self::InDownZone => (Database, HAS, "pods in a zone that is down"),
+            Self::Stuck => (Pod, IS, "on a node that is down"),
+            Self::NotWorking => (Pod, IS, "not working"),
+            Self::OneFromStopping => (Database, IS, "one failure from stopping"),
+            Self::NoFailover => (Database, HAS, "no automatic failover now"),
+            Self::LosesData => (Database, ["would"; 2], "lose data"),
+            Self::Stops => (Database, ["would"; 2], "stop"),
+            Self::BecomesReadOnly => (Database, ["would"; 2], "be read-only"),
+            Self::BecomesUnreachable => (Database, ["would"; 2], "be unreachable"),
+            Self::DrainStops => (Database, ["can"; 2], "be stopped by a drain"),
+            Self::ShortOfMembers => (Database, IS, "short of members"),
+            Self::NotStarted => (Database, HAS, "not started yet"),
+            Self::MayLackMembers => (Database, ["may"; 2], "lack members"),
+            Self::BlocksDrain => (Node, ["cannot"; 2], "be drained"),
+            Self::MayStop => (Database, ["might"; 2], "stop"),
+            Self::MayBlockDrain => (Object, ["may"; 2], "block a drain"),
+            Self::BadPolicy => (Object, IS, "not working as written"),
             Self::DrainsStop | Self::NoBudget => {
-                (Database, "could stop if several nodes were drained at once")
+                (Database, ["could"; 2], "stop if several nodes were drained at once")
             }
-            Self::NoRedundancy => (Database, "has a single point of failure"),
-            Self::OnSpot => (Database, "would be down if the cloud reclaimed spot nodes"),
-            Self::LateFailover => (Database, "would fail over late"),
-            Self::FailOverAtOnce => (Database, "would fail over at once"),
-            Self::NotSpread => (Database, "is not sure to be spread"),
-            Self::StopsAfterRecovery => (Database, "would, after recovery, still stop"),
-            Self::Stranded => (Object, "would find no other node"),
-            Self::FindsNoRoom => (Object, "would fit on no other node"),
-            Self::NotReplaced => (Object, "would not be replaced"),
-            Self::StaysPending => (Object, "would not start again"),
-            Self::NoSafeRoom => (Object, "would find no safe node"),
-            Self::NotChecked => (Object, "is not checked"),
-            Self::NotKnown => (Database, "could not be fully checked"),
-            Self::MayNotRestart => (Object, "may not restart elsewhere"),
-            Self::MayNotReturn => (Object, "may not become ready after a restart"),
-            Self::Returns => (Object, "could restart on the remaining nodes"),
-            Self::ReturnsByItself => (Object, "would restart on the remaining nodes"),
-            Self::CreatedLater => (Pod, "will be created once an earlier pod is ready"),
+            Self::NoRedundancy => (Database, HAS, "a single point of failure"),
+            Self::OnSpot => (Database, ["would"; 2], "be down if the cloud reclaimed spot nodes"),
+            Self::LateFailover => (Database, ["would"; 2], "fail over late"),
+            Self::FailOverAtOnce => (Database, ["would"; 2], "fail over at once"),
+            Self::NotSpread => (Database, IS, "not sure to be spread"),
+            Self::StopsAfterRecovery => (Database, ["would,"; 2], "after recovery, still stop"),
+            Self::Stranded => (Object, ["would"; 2], "find no other node"),
+            Self::FindsNoRoom => (Object, ["would"; 2], "fit on no other node"),
+            Self::NotReplaced => (Object, ["would"; 2], "not be replaced"),
+            Self::StaysPending => (Object, ["would"; 2], "not start again"),
+            Self::NoSafeRoom => (Object, ["would"; 2], "find no safe node"),
+            Self::NotChecked => (Object, IS, "not checked"),
+            Self::NotKnown => (Database, ["could"; 2], "not be fully checked"),
+            Self::MayNotRestart => (Object, ["may"; 2], "not restart elsewhere"),
+            Self::MayNotReturn => (Object, ["may"; 2], "not become ready after a restart"),
+            Self::Returns => (Object, ["could"; 2], "restart on the remaining nodes"),
+            Self::ReturnsByItself => (Object, ["would"; 2], "restart on the remaining nodes"),
+            Self::CreatedLater => (Pod, ["will"; 2], "be created once an earlier pod is ready"),
         }
     }
 }

@@ -157,11 +157,14 @@ pub(crate) fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<Ex
 
 /// Without the nodes, nothing can be said about their labels, or about where a member could go.
 fn withhold_advice(report: &mut AuditReport, how: &str) {
-    use FindingKind::{Incomplete, OneDomainOnly, PrimariesPileUp, UnknownLevel};
-    report
-        .findings
-        .retain(|one| !matches!(one.kind, OneDomainOnly | PrimariesPileUp | UnknownLevel));
-    for finding in report.findings.iter_mut().filter(|finding| finding.kind != Incomplete) {
+    use FindingKind::{LevelNotChecked, OneDomainOnly, OneHostOnly, PrimariesPileUp, UnknownLevel};
+    report.findings.retain(|one| {
+        !matches!(
+            one.kind,
+            LevelNotChecked | OneDomainOnly | OneHostOnly | PrimariesPileUp | UnknownLevel
+        )
+    });
+    for finding in report.findings.iter_mut().filter(|finding| !finding.kind.is_doubt()) {
         finding.remedy = format!("{how}, and run the audit again").into();
     }
 }

@@ -28,7 +28,7 @@ use super::audit::ask_about;
 use super::cluster::ScopeArgs;
 use super::terminal::screen;
 use super::{FOUND, Format, check_config, print, print_json, print_yaml};
-use crate::analysis::audit::{Finding, FindingKind, audit};
+use crate::analysis::audit::{Finding, audit};
 use crate::analysis::extenders::managed_requests;
 use crate::analysis::unserved::unserved;
 use crate::api::{Object, Objects};
@@ -154,7 +154,7 @@ fn policy_files(objects: Objects) -> AdvisedCheck {
 
 /// Policies that are invalid or have no effect.
 fn policies(findings: &[Finding], mistakes: &[String], forbidden: &[Str]) -> AdvisedCheck {
-    let wrong = findings.iter().filter(|finding| finding.kind == FindingKind::Policy);
+    let wrong = findings.iter().filter(|finding| finding.kind.is_of_policy());
     let wrong = wrong.map(|finding| &finding.text).chain(mistakes);
     let wrong = Vec::from_iter(wrong.map(|text| sentence(text)));
     if wrong.is_empty()

@@ -138,7 +138,7 @@ fn pending(report: &DrainReport, call: &Invocation) -> impl Iterator<Item = Entr
 }
 
 fn of_pod((level, rank): (&str, Severity), effect: Effect, pod: &str, cause: &str) -> Entry {
-    let title = format!("{pod} {}", effect.words().1);
+    let title = format!("{pod} {}", effect.predicate(1));
     let facts = Card::new(level, Tone::Warning, title).say(Label::Cause, cause);
     Entry::new(rank, Gist::of_object(effect, pod).because(cause), pod, facts)
 }

@@ -2,7 +2,7 @@
 
 use super::card::{Card, Depth};
 use super::invocation::Invocation;
-use crate::analysis::audit::{Finding, Severity};
+use crate::analysis::audit::{Finding, FindingKind, Severity};
 use crate::analysis::gist::{Gist, Subject};
 use crate::analysis::words::{Names, database};
 use crate::model::Place;
@@ -12,6 +12,8 @@ use crate::steps::{Command, Label, Step};
 pub(super) struct Entry {
     /// Decides who gets room first. The level that the screen shows is that of `facts`.
     pub rank: Severity,
+    /// None unless it is a finding of the audit.
+    pub kind: Option<FindingKind>,
     pub gist: Gist,
     /// The whole name of the group, if it is a finding about one.
     pub group: Option<String>,
@@ -38,6 +40,7 @@ impl Entry {
     pub(super) fn new(rank: Severity, gist: Gist, name: &str, facts: Card) -> Self {
         Self {
             rank,
+            kind: None,
             gist,
             group: None,
             name: name.to_owned(),
@@ -58,9 +61,20 @@ impl Entry {
         let name = group.as_deref().map(|group| names.short(group));
         let name = name.or(gist.objects.first().map(String::as_str)).unwrap_or(title);
         let entry = Self::new(*severity, gist.clone(), name, Card::facts(finding));
-        let object = if group.is_some() { entry.object } else { title.clone() };
+        let object = match group {
+            Some(_) => entry.object,
+            None if gist.effect.subject() == Subject::Node => gist.nodes.join(" "),
+            None => format!("{}: {}", finding.kind.title(), finding.subject),
+        };
         let [places, changed_by] = [places, changed_by].map(Vec::clone);
-        let entry = Self { object, group: group.clone(), places, changed_by, ..entry };
+        let entry = Self {
+            kind: Some(finding.kind),
+            object,
+            group: group.clone(),
+            places,
+            changed_by,
+            ..entry
+        };
         entry.advised(&remedy.steps, group.as_deref(), call)
     }
 
@@ -93,7 +107,7 @@ impl Entry {
     /// The names that the effect is said of.
     pub(super) fn subjects(&self) -> Vec<&str> {
         let Gist { effect, databases, nodes, objects, .. } = &self.gist;
-        match effect.words().0 {
+        match effect.subject() {
             Subject::Database => databases.iter().map(String::as_str).collect(),
             Subject::Node => nodes.iter().map(|node| &**node).collect(),
             Subject::Pod | Subject::Object => objects.iter().map(String::as_str).collect(),

@@ -151,7 +151,7 @@ fn recovery(LostMember { pod, next, is_replaced, .. }: &LostMember, call: &Invoc
         Recovery::Returns => ("Recovery", Tone::Good, Effect::Returns),
     };
     let reason = next.reason.as_deref().unwrap_or_default();
-    let facts = Card::new(level, tone, format!("{pod} {}", effect.words().1));
+    let facts = Card::new(level, tone, format!("{pod} {}", effect.predicate(1)));
     let facts = facts.say(Label::Cause, reason);
     let entry = Entry::new(Severity::Medium, Gist::of_object(effect, pod), pod, facts);
     let risk = ["if the node still runs, two pods can write to one volume"];

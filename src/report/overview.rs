@@ -146,7 +146,7 @@ impl Overview<'_> {
 }
 
 fn is_gap(finding: &Finding) -> bool {
-    finding.kind == FindingKind::Incomplete && finding.group.is_some() && finding.domains.is_empty()
+    finding.kind.is_doubt() && finding.group.is_some() && finding.kind != FindingKind::UncertainStop
 }
 
 /// Minor findings need `--verbose`, unless they say what is not known, that budgets are missing, or
@@ -155,7 +155,7 @@ fn matters(finding: &Finding) -> bool {
     finding.severity < Severity::Low
         || is_gap(finding)
         || finding.kind == FindingKind::NoBudget
-        || (finding.kind == FindingKind::OneDomainOnly && finding.group.is_some())
+        || finding.kind == FindingKind::OneHostOnly
 }
 
 /// The findings, each with the command that covers all of its kind.
@@ -176,10 +176,15 @@ pub(super) fn entries<'a>(
     let causes = BTreeSet::from_iter(down.map(|gist| &gist.cause));
     let entries = findings.iter().map(|finding| {
         let effect = finding.gist.effect;
+        let is_of_placement = matches!(
+            finding.kind,
+            FindingKind::QuorumInDomain
+                | FindingKind::CopiesOnFewHosts
+                | FindingKind::AtRiskAfterRecovery
+                | FindingKind::QuorumInDeclaredDomain
+        );
         let has_plan = finding.places.is_empty()
-            && (finding.kind == FindingKind::QuorumInDomain
-                || finding.kind == FindingKind::QuorumInDeclaredDomain
-                || finding.remedy.steps.iter().any(Step::is_move));
+            && (is_of_placement || finding.remedy.steps.iter().any(Step::is_move));
         let overview = if effect.is_outage() { Some(&why) } else { has_plan.then_some(&plan) };
         let can_wait = match effect {
             Effect::OneFromStopping | Effect::ShortOfMembers => {

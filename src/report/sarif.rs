@@ -1,6 +1,6 @@
 //! Findings as SARIF 2.1.0, which code scanning and CI systems show.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
@@ -22,13 +22,11 @@ pub(crate) fn sarif(report: &AuditReport, source: &str) -> Value {
     let kinds: BTreeSet<FindingKind> = report.findings.iter().map(|finding| finding.kind).collect();
     let rules = kinds.into_iter().map(rule);
 
-    // An alert stays the same while its kind and its database do, whatever its text is.
-    let mut occurrences = BTreeMap::new();
+    // An alert stays the same while these do, whatever its text and the other findings are.
     let results = report.findings.iter().map(|finding| {
-        let hash = xxh3_64(json!([source, finding.kind, finding.group]).to_string().as_bytes());
-        let occurrence: &mut u32 = occurrences.entry(hash).or_default();
-        *occurrence += 1;
-        result(finding, &format!("{hash:016x}:{occurrence}"), source)
+        let identity = json!([source, finding.kind, finding.group, finding.subject]);
+        let hash = xxh3_64(identity.to_string().as_bytes());
+        result(finding, &format!("{hash:016x}:1"), source)
     });
     json!({
         "$schema": SCHEMA,
@@ -45,33 +43,8 @@ pub(crate) fn sarif(report: &AuditReport, source: &str) -> Value {
     })
 }
 
-fn title(kind: FindingKind) -> &'static str {
-    match kind {
-        FindingKind::QuorumInDomain => "One failure domain would stop a database",
-        FindingKind::Infeasible => "There are too few failure domains for a database",
-        FindingKind::QuorumInDeclaredDomain => "One declared domain would stop a database",
-        FindingKind::MembersMissing => "Members of a database are missing",
-        FindingKind::Untolerant => "A database has no redundancy",
-        FindingKind::BudgetTooLoose => "Evictions can stop a database, or delete its data",
-        FindingKind::DrainBlocked => "A node cannot be drained",
-        FindingKind::NoBudget => "Databases have no PodDisruptionBudget",
-        FindingKind::Policy => "A placement policy is invalid or unused",
-        FindingKind::PrimariesPileUp => "One host has many primaries",
-        FindingKind::OneDomainOnly => "A database can use only one failure domain",
-        FindingKind::UnknownLevel => "Nodes lack the label of a level",
-        FindingKind::MembersDown => "Members of a database are down",
-        FindingKind::Incomplete => "Not everything is known",
-        FindingKind::Dependency => "A database depends on something that one failure would stop",
-        FindingKind::Spot => "A database depends on spot nodes",
-        FindingKind::NotGuaranteed => {
-            "Nothing guarantees that the members of a database are spread"
-        }
-        FindingKind::SinglePoint => "A database depends on one of its pods",
-    }
-}
-
 fn rule(kind: FindingKind) -> Value {
-    let title = title(kind);
+    let title = kind.title();
     json!({
         "id": kind,
         "shortDescription": {"text": title},

@@ -42,23 +42,35 @@ pub(super) enum Size {
 pub(super) fn topics<'a>(entries: &'a [Entry]) -> Vec<Topic<'a>> {
     let mut entries = Vec::from_iter(entries);
     entries.sort_by_key(|entry| entry.rank);
-    let kind = |entry: &'a Entry| (&entry.facts.level, entry.gist.effect);
-    let objects = grouped(entries, |entry| (kind(entry), &entry.object));
+    let effect = |entry: &'a Entry| (&entry.facts.level, entry.gist.effect);
+    // What has the same effect on one database stays together, whichever checks have found it.
+    let objects = grouped(entries, |entry| (effect(entry), &entry.object));
     let topics = grouped(objects, |parts| {
-        let failures = BTreeSet::from_iter(parts.iter().flat_map(|it| &it.gist.failures));
+        let kinds = BTreeSet::from_iter(parts.iter().map(|it| it.kind));
         let causes = BTreeSet::from_iter(parts.iter().map(|it| &it.gist.cause));
-        // An entry without a subject has only its own title.
-        let alone = parts[0].subjects().is_empty() && parts[0].gist.databases.is_empty();
-        (kind(parts[0]), failures, causes, alone.then_some(&parts[0].object))
+        (effect(parts[0]), kinds, failures(parts), causes, alone(parts[0]))
     });
     // A node that two causes block still gets one card.
     let topics = topics.into_iter().map(|same| Topic { entries: same.concat() });
-    let topics = grouped(topics, |topic| (kind(topic.first()), topic.title(usize::MAX, "").0));
+    let topics = grouped(topics, |topic| {
+        let subjects = BTreeSet::from_iter(topic.subjects());
+        (effect(topic.first()), subjects, failures(&topic.entries), alone(topic.first()))
+    });
     let entries = |same: Vec<Topic<'a>>| same.into_iter().flat_map(|it| it.entries).collect();
     let mut topics = Vec::from_iter(topics.into_iter().map(|it| Topic { entries: entries(it) }));
     topics.iter_mut().for_each(|topic| topic.entries.sort_by_key(|entry| entry.rank));
     topics.sort_by_cached_key(|it| (it.rank(), it.effect(), Reverse(it.objects())));
     topics
+}
+
+fn failures<'a>(entries: &[&'a Entry]) -> BTreeSet<&'a Str> {
+    entries.iter().flat_map(|entry| &entry.gist.failures).collect()
+}
+
+/// The object of an entry that has no subject. Only its own title says what it is about, so it
+/// shares no card with other objects.
+fn alone(entry: &Entry) -> Option<&String> {
+    (entry.subjects().is_empty() && entry.gist.databases.is_empty()).then_some(&entry.object)
 }
 
 /// The items with equal keys, in the order of the first of each.
@@ -130,7 +142,7 @@ impl<'a> Topic<'a> {
     /// What would happen, with at most `named` names. Also returns the databases that it only
     /// counts or leaves out. `more` is a word before a count.
     fn title(&self, named: usize, more: &str) -> (String, Vec<&'a str>) {
-        let (subject, verb) = self.effect().words();
+        let subject = self.effect().subject();
         let mut subjects = self.subjects();
         let mut unnamed = self.databases();
         unnamed.retain(|_| subject != Subject::Pod && subject != Subject::Object);
@@ -158,11 +170,7 @@ impl<'a> Topic<'a> {
             Subject::Pod => format!("pod{plural} {}", all_of(&subjects, named.max(1))),
             Subject::Object => all_of(&subjects, named.max(1)),
         };
-        let verb = match verb.split_once(' ') {
-            Some(("is", rest)) if subjects.len() != 1 => format!("are {rest}"),
-            Some(("has", rest)) if subjects.len() != 1 => format!("have {rest}"),
-            _ => verb.to_owned(),
-        };
+        let verb = self.effect().predicate(subjects.len());
         let failures = distinct(self.entries.iter().flat_map(|entry| &entry.gist.failures));
         let failures = any_of(failures, TITLED_MAX);
         let when = if failures.is_empty() { failures } else { format!(" if {failures} failed") };
@@ -192,7 +200,7 @@ impl<'a> Topic<'a> {
         let is_same = self.entries.iter().all(|it| it.gist.cause == first.gist.cause);
         let cause = (self.effect() == Effect::NotKnown && is_same && named > 1)
             .then(|| format!(" {}", first.facts.only(&[Label::Cause]).words()));
-        let names = match (first.places.first(), self.effect().words().0) {
+        let names = match (first.places.first(), self.effect().subject()) {
             _ if named == 0 => String::new(),
             (Some(place), _) if names.is_empty() => format!(" ({place})"),
             _ if names.is_empty() => names,

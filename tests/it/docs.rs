@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use clap::ValueEnum;
+use quorate::internal::analysis::audit::FindingKind;
 use quorate::internal::analysis::conformance::ConformanceReport;
 use quorate::internal::metrics;
 use quorate::plugin::{NodeIndex, PodInfo, View};
@@ -226,6 +228,18 @@ fn the_table_of_flags_matches_the_program() {
         if let Some(default) = &flags[&row[0]] {
             assert_eq!(&row[1], default, "{}", row[0]);
         }
+    }
+}
+
+#[test]
+fn the_table_of_kinds_has_each_kind_with_its_gates() {
+    let rows = table(&read("docs/reference/audit.md"), "| kinds |");
+    for kind in FindingKind::ALL {
+        let name = format!("`{}`", serde_json::json!(kind).as_str().unwrap());
+        let gates = kind.gates().iter().map(|gate| gate.to_possible_value().unwrap());
+        let gates = Vec::from_iter(gates.map(|gate| format!("`{}`", gate.get_name())));
+        let row = rows.iter().find(|row| row[0].contains(&name)).expect(&name);
+        assert_eq!(row[1].trim_start_matches('-'), gates.join(", "), "{name}");
     }
 }
 

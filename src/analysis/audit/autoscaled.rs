@@ -8,9 +8,10 @@
 use std::collections::BTreeSet;
 
 use super::AuditQuestion;
+use super::kinds::FindingKind;
 use super::obstacle::Obstacle;
 use super::remedies::Remedies;
-use super::report::{Finding, FindingKind, Severity};
+use super::report::{Finding, Severity};
 use super::separation::Separation;
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::gist::{Effect, Gist};
@@ -80,7 +81,7 @@ pub(super) fn finding<'a>(
             .with_rule(Vec::new(), remedies.own_hosts(group, member))
     };
     let title = format!("the autoscaler may gather the members of {database} on one host");
-    let finding = Finding::about(group, Severity::Info, FindingKind::NotGuaranteed);
+    let finding = Finding::about(group, Severity::Info, FindingKind::GatheredByAutoscaler);
     let finding = finding.in_short(Gist::new(Effect::NotSpread));
     Some(Finding { remedy, ..finding.saying(&title, "they have no required anti-affinity", "") })
 }

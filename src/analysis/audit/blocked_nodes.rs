@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::kinds::FindingKind;
 use super::manifests::distinct;
 use super::pinned::is_pinned;
 use super::remedies::Remedies;
-use super::report::{Finding, FindingKind, Remedy, Severity};
+use super::report::{Finding, Remedy, Severity};
 use super::words;
 use crate::analysis::controllers::NoSwitchover;
 use crate::analysis::drain::budgets::{AuditedBudget, BudgetIndex};
@@ -342,7 +343,7 @@ pub(super) fn findings(
     }
     let by_pod = Dependents::of(groups);
 
-    for several in by_budget.into_values() {
+    for (blocked_by, several) in by_budget {
         let [first, others @ ..] = several.as_slice() else { continue };
         let Drain { node, because, .. } = &first.drain;
         let nodes = several.iter().map(|blocked| &blocked.drain.node);
@@ -377,6 +378,7 @@ pub(super) fn findings(
             gist.nodes = nodes.clone().cloned().collect();
         }
         let finding = Finding {
+            subject: blocked_by.unwrap_or_default().to_owned(),
             places: remedies.places_of_pods(covering, pods()),
             changed_by,
             remedy: first.obstacle.remedy(group, remedies, most, is_safe),

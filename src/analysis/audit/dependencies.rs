@@ -1,6 +1,7 @@
 //! Findings about a database that stops when another database, on which it depends, stops.
 
-use super::report::{Finding, FindingKind, Severity};
+use super::kinds::FindingKind;
+use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::gist::{Effect, Gist};
 use crate::model::Str;
@@ -19,7 +20,8 @@ pub(super) fn finding(
     let [own, name] = [group, needed].map(|it| words::name(view.snapshot(), &it.key));
     if needed.serves().is_no() {
         let cause = format!("it depends on {name}, which is down");
-        let finding = Finding::about(group, Severity::Critical, FindingKind::Dependency);
+        let finding = Finding::about(group, Severity::Critical, FindingKind::DependencyDown)
+            .with_subject(&needed.key);
         let finding = finding.saying(&format!("{own} is down"), &cause, "");
         let gist = Gist::new(Effect::Down).because(format!("they depend on {name}, which is down"));
         return Some(
@@ -41,7 +43,8 @@ pub(super) fn finding(
     let title = format!("{own} would stop if {} failed", words::any_of(&domains));
     let cause = format!("it depends on {name}, which would stop");
     let gist = Gist::new(Effect::Stops).because(format!("they depend on {name}, which would stop"));
-    let finding = Finding::about(group, severity, FindingKind::Dependency);
+    let finding =
+        Finding::about(group, severity, FindingKind::Dependency).with_subject(&needed.key);
     Some(Finding {
         remedy: remedy.into(),
         takes_quorum: true,

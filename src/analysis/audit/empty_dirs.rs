@@ -1,7 +1,8 @@
 //! Databases whose data does not outlive their pods.
 
+use super::kinds::FindingKind;
 use super::remedies::Remedies;
-use super::report::{Finding, FindingKind, Severity};
+use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::gist::{Effect, Gist};
 use crate::api::{PodSpec, Volume};
@@ -38,7 +39,7 @@ pub(super) fn finding(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> Opt
         let title = format!("members of {name} would lose their data if evicted");
         let cause = format!("the data of {} is in an emptyDir", words::names(names));
         let remedy = format!("use PersistentVolumeClaims for {name}, unless it is only a cache");
-        let finding = Finding::about(group, Severity::Medium, FindingKind::BudgetTooLoose);
+        let finding = Finding::about(group, Severity::Medium, FindingKind::DataInEmptyDir);
         let gist = Gist::new(Effect::LosesData)
             .because("their data is in an emptyDir, which an eviction deletes");
         Finding { remedy: remedy.into(), ..finding.saying(&title, &cause, "") }.in_short(gist)

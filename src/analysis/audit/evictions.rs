@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::findings::Findings;
+use super::kinds::FindingKind;
 use super::manifests::distinct;
 use super::remedies::Remedies;
-use super::report::{Finding, FindingKind, Severity};
+use super::report::{Finding, Severity};
 use super::{labels, words};
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::derived::budgets_of_operator;
@@ -251,7 +252,8 @@ fn without_budget(groups: &[&GroupStanding<'_>]) -> Finding {
         ),
     };
     let finding = Finding::about_cluster(Severity::Info, FindingKind::NoBudget);
-    let databases = databases.iter().map(Str::to_string).collect();
+    let databases: Vec<String> = databases.iter().map(Str::to_string).collect();
+    let finding = finding.with_subject(databases.join(" "));
     let gist = Gist { databases, ..Gist::new(Effect::NoBudget) };
     Finding { remedy: remedy.into(), gist, ..finding.saying(&title, cause, "") }
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use super::kinds::FindingKind;
 use super::pinned::pinned;
 use super::remedies::Remedies;
-use super::report::{Finding, FindingKind, PrimariesReport, Remedy, Severity};
+use super::report::{Finding, PrimariesReport, Remedy, Severity};
 use super::separation::Separation;
 use super::{
     AuditQuestion, dependencies, empty_dirs, guarantees, incomplete, outages, returning,
@@ -142,7 +143,7 @@ impl<'a> Findings<'a> {
     }
 
     /// Completes and adds `finding`, which is about the failure domains in `stops`. If none of them
-    /// is certain to stop the group, the finding becomes `Incomplete`, with a medium or low
+    /// is certain to stop the group, the finding becomes `UncertainStop`, of medium or low
     /// severity. `shared` is the cause in words that hold for other databases too.
     fn add_stops(
         &mut self,
@@ -169,7 +170,7 @@ impl<'a> Findings<'a> {
             .saying(&title, cause, impact)
             .in_short(Gist::new(effect).if_failed(places).because(shared));
         if !finding.takes_quorum {
-            finding.kind = FindingKind::Incomplete;
+            finding.kind = FindingKind::UncertainStop;
             finding.severity =
                 if group.is_stateless_guess() { Severity::Low } else { Severity::Medium };
         }
@@ -201,8 +202,10 @@ impl<'a> Findings<'a> {
             else {
                 continue;
             };
-            let is_ignored = policies.refusal(&key).is_some();
-            let severity = if is_ignored { Severity::High } else { Severity::Medium };
+            let finding = match policies.refusal(&key) {
+                Some(_) => Finding::about_cluster(Severity::High, FindingKind::InvalidPolicy),
+                None => Finding::about_cluster(Severity::Medium, FindingKind::Policy),
+            };
             let policy = policy_name(&key);
             let title = format!("{policy} does not work as written");
             let wide = if key.namespace.is_empty() { "Cluster" } else { "" };
@@ -213,7 +216,7 @@ impl<'a> Findings<'a> {
                 places: gaps.places_of(&kind, &key.namespace, &key.name).to_vec(),
                 remedy: Remedy { field, resource: Some(policy.clone()), ..fix.into() },
                 gist: Gist::of_object(Effect::BadPolicy, &policy),
-                ..Finding::about_cluster(severity, FindingKind::Policy).saying(&title, &problem, "")
+                ..finding.with_subject(&key).saying(&title, &problem, "")
             });
         }
     }
@@ -251,6 +254,7 @@ impl<'a> Findings<'a> {
             domains: vec![worst.node.clone()],
             gist: Gist::new(Effect::FailOverAtOnce),
             ..Finding::about_cluster(Severity::Medium, FindingKind::PrimariesPileUp)
+                .with_subject(&worst.node)
                 .saying(&title, &cause, "")
         });
     }
@@ -268,6 +272,7 @@ impl<'a> Findings<'a> {
                     remedy: one_domain_remedy(&level.key).into(),
                     domains: vec![name],
                     ..Finding::about_cluster(Severity::Info, FindingKind::OneDomainOnly)
+                        .with_subject(&level.key)
                         .saying(&title, "", &impact)
                 });
             }
@@ -275,8 +280,9 @@ impl<'a> Findings<'a> {
             let without = all.saturating_sub(level.column.holders().len());
             if without > 0 {
                 let title = format!("the {word} of {without} of the {all} nodes is not known");
-                self.found
-                    .push(unknown_level(&title, &format!("they have no label {}", level.key)));
+                let cause = format!("they have no label {}", level.key);
+                let finding = unknown_level(FindingKind::UnknownLevel, &title, &cause);
+                self.found.push(finding.with_subject(&level.key));
             }
         }
         let levels = &self.domains.levels;
@@ -289,7 +295,9 @@ impl<'a> Findings<'a> {
             !self.view.nodes().present().is_empty() && !self.view.snapshot().has_example_nodes();
         if !absent.is_empty() && has_real_nodes {
             let title = format!("Quorate did not check what happens if a {kinds} fails");
-            self.found.push(unknown_level(&title, &format!("no node has the label {absent}")));
+            let cause = format!("no node has the label {absent}");
+            let finding = unknown_level(FindingKind::LevelNotChecked, &title, &cause);
+            self.found.push(finding.with_subject(absent));
         }
         self.found.extend(incomplete::of_cluster(self.view));
         self.found.extend(incomplete::of_manifests(self.view));
@@ -308,11 +316,13 @@ impl<'a> Findings<'a> {
             .into(),
             takes_quorum: true,
             domains: vec![domain.name.clone()],
-            ..Finding::about_cluster(Severity::High, FindingKind::QuorumInDeclaredDomain).saying(
-                &format!("all databases would stop if {} failed", domain.name),
-                "every host depends on it, so no placement helps",
-                "",
-            )
+            ..Finding::about_cluster(Severity::High, FindingKind::AllHostsInDomain)
+                .with_subject(&domain.name)
+                .saying(
+                    &format!("all databases would stop if {} failed", domain.name),
+                    "every host depends on it, so no placement helps",
+                    "",
+                )
         });
         let found: Vec<Finding> = found.collect();
         self.found.extend(found);
@@ -342,7 +352,8 @@ impl<'a> Findings<'a> {
         let names = words::names(stops.iter().map(|stop| stop.domain));
         let text = format!("move members to hosts that do not depend on {names}");
         let remedy = Step::inspect(text, Command::quorate("plan").operand(group.key.database()));
-        let finding = Finding::about(group, Severity::High, FindingKind::QuorumInDeclaredDomain);
+        let finding = Finding::about(group, Severity::High, FindingKind::QuorumInDeclaredDomain)
+            .with_subject(DECLARED);
         let words = [&cause, "", "too many members of each are on hosts that depend on it"];
         self.add_stops(group, &stops, Finding { remedy: remedy.into(), ..finding }, words);
     }
@@ -480,6 +491,7 @@ impl<'a> Findings<'a> {
         let finding = Finding {
             remedy: self.remedies.if_nodes_have(&level.key, remedy),
             ..Finding::about(group, Severity::of_failure(&level.key), FindingKind::Infeasible)
+                .with_subject(&level.key)
         };
         let shared = format!("they can use too few {}s", words::level(&level.key));
         self.add_stops(group, stops, finding, [&cause, impact, &shared]);
@@ -495,8 +507,8 @@ fn one_domain_remedy(level: &str) -> String {
     }
 }
 
-fn unknown_level(title: &str, cause: &str) -> Finding {
+fn unknown_level(kind: FindingKind, title: &str, cause: &str) -> Finding {
     let remedy = "label the nodes. If you use other labels, see --infrastructure".into();
-    let finding = Finding::about_cluster(Severity::Info, FindingKind::UnknownLevel);
+    let finding = Finding::about_cluster(Severity::Info, kind);
     Finding { remedy, ..finding.saying(title, cause, "") }
 }

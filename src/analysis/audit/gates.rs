@@ -3,67 +3,29 @@
 use std::collections::BTreeSet;
 
 use super::AuditQuestion;
+use super::kinds::{FindingKind, Gate};
 use super::remedies::Remedies;
-use super::report::{AuditReport, Finding, FindingKind, Severity};
+use super::report::{AuditReport, Finding, Severity};
 use crate::analysis::gist::{Effect, Gist};
 use crate::analysis::words;
 use crate::analysis::words::Names;
 use crate::placement::map::Map;
 use crate::placement::{ClusterStanding, FailureDomains};
 
-/// A condition on the findings that makes `quorate audit` exit with a failure.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum Gate {
-    /// A single failure would stop a database that is built to lose a member, now or when all its
-    /// members are healthy.
-    Risk,
-    /// A single failure would stop a database even when all its members are healthy.
-    Placement,
-    /// A database has no redundancy, for example because it has only one, or a fixed primary.
-    Fragile,
-    /// A database is down now.
-    Down,
-    /// A node, a label, a custom resource or a permission is missing to judge a database.
-    Unknown,
-    /// The rules in --manifests allow a placement that a single failure stops.
-    NotGuaranteed,
-}
-
 impl Gate {
     pub(crate) fn fails(self, report: &AuditReport, finding: &Finding) -> bool {
+        if finding.kind.gates().contains(&self) {
+            return true;
+        }
         match self {
-            _ if finding.is_of_ignored_policy() => true,
             Self::Risk => finding.takes_quorum,
-            Self::Placement => match finding.kind {
-                FindingKind::QuorumInDomain
-                | FindingKind::Infeasible
-                | FindingKind::QuorumInDeclaredDomain => true,
-                FindingKind::Dependency => finding.takes_quorum,
-                _ => false,
-            },
-            Self::Fragile => is_fragile(finding),
             Self::Down => {
                 finding.severity == Severity::Critical
                     && finding.group.iter().any(|group| report.health.is_down(group))
             }
-            Self::NotGuaranteed => {
-                finding.kind == FindingKind::NotGuaranteed || Self::Placement.fails(report, finding)
-            }
-            Self::Unknown => finding.kind == FindingKind::Incomplete,
+            _ => false,
         }
     }
-}
-
-impl Finding {
-    /// Whether this finding reports a policy that Quorate ignores. Such a finding fails every gate,
-    /// because the policy may be stricter than the rules that the audit has checked.
-    pub(super) fn is_of_ignored_policy(&self) -> bool {
-        self.kind == FindingKind::Policy && self.severity == Severity::High
-    }
-}
-
-fn is_fragile(finding: &Finding) -> bool {
-    matches!(finding.kind, FindingKind::Untolerant | FindingKind::SinglePoint)
 }
 
 /// Adds a finding for [`Gate::Fragile`] about each database that can lose no member, unless it is
@@ -71,8 +33,8 @@ fn is_fragile(finding: &Finding) -> bool {
 /// a single member, because that risk is obvious.
 pub(crate) fn add_fragile(question: &AuditQuestion<'_>, map: &Map, report: &mut AuditReport) {
     let known = report.findings.iter().chain(report.accepted.iter().map(|one| &one.finding));
-    let known: BTreeSet<&String> =
-        known.filter(|finding| is_fragile(finding)).flat_map(|finding| &finding.group).collect();
+    let known = known.filter(|finding| finding.kind.gates().contains(&Gate::Fragile));
+    let known: BTreeSet<&String> = known.flat_map(|finding| &finding.group).collect();
     let fragile = map.databases.iter().filter(|database| {
         let can_lose_none = database.can_lose == 0 || map.hosts.len() == 1;
         can_lose_none && !database.is_down && !known.contains(&database.name)

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::incomplete::LATE_BINDING;
+use super::kinds::FindingKind;
 use super::remedies::{OURS, Remedies};
-use super::report::{Finding, FindingKind, Severity, Spread};
+use super::report::{Finding, Severity, Spread};
 use super::words;
 use crate::analysis::gist::{Effect, Gist};
 use crate::analysis::rendering;
@@ -128,7 +129,7 @@ pub(super) fn misplaced_volumes(
     let (cause, remedy) = is_open.then(|| misplacement(view, group))??;
     let title = format!("Quorate cannot spread {}", words::name(view.snapshot(), &group.key));
     let impact = "the members follow their volumes, even if a level is Required";
-    let finding = Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed);
+    let finding = Finding::about(group, Severity::Medium, FindingKind::PlacedByStorage);
     let finding = finding.saying(&title, &cause, impact).in_short(Gist::new(Effect::NotSpread));
     Some(Finding { remedy: remedy.into(), ..finding })
 }

@@ -1,10 +1,11 @@
 //! Findings about facts that the audit lacks, with the way to supply them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use super::kinds::FindingKind;
 use super::manifests::distinct;
-use super::report::{Finding, FindingKind, Severity};
+use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::explain::describe_asker;
 use crate::analysis::gist::{Effect, Gist};
@@ -65,9 +66,45 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
         }
         _ => remedy(view, gap).into(),
     };
-    let finding = Finding::about(group, severity, FindingKind::Incomplete);
+    let kind = match gap {
+        Gap::NoPrimary => FindingKind::NoPrimary,
+        Gap::NoOperator => FindingKind::NoOperator,
+        _ => FindingKind::Incomplete,
+    };
+    let finding = Finding::about(group, severity, kind).with_subject(subject(gap));
     let finding = Finding { remedy, ..finding.saying(&title, &gap.to_string(), "") };
     finding.in_short(Gist::new(effect).because(gap))
+}
+
+/// The [`Finding::subject`] of a gap. A change of these words closes users' alerts.
+fn subject(gap: &Gap) -> String {
+    let (name, object) = match gap {
+        Gap::Nodes(_) => ("nodes", ""),
+        Gap::Label { key, .. } => ("label", &**key),
+        Gap::CustomResource { resource, .. } => ("resource", &**resource),
+        Gap::Forbidden(_) => ("forbidden", ""),
+        Gap::DataLocation => ("data location", ""),
+        Gap::Dependency(name) => ("dependency", &**name),
+        Gap::Quorum => ("quorum", ""),
+        Gap::Release => ("release", ""),
+        Gap::Zone(_) => ("zone", ""),
+        Gap::Copies(which) => ("copies", &**which),
+        Gap::Roles(_) => ("roles", ""),
+        Gap::Setting(which) => ("setting", &**which),
+        Gap::Overlay => ("overlay", ""),
+        Gap::Provisioner(class) => ("provisioner", &**class),
+        Gap::NoPrimary => ("primary", ""),
+        Gap::NoOperator => ("operator", ""),
+        Gap::NoExampleNode => ("example node", ""),
+        Gap::NewMembers(_) => ("new members", ""),
+        Gap::ScaledToZero(set) => ("scaled to zero", &**set),
+        Gap::OperatorLost(name) => ("operator lost", &**name),
+        Gap::NoPod(asker) => ("no pod", &**asker),
+        Gap::FirstVolume => ("first volume", ""),
+        Gap::Shortfall(_) => ("shortfall", ""),
+        Gap::Unparsed => ("unparsed", ""),
+    };
+    format!("{name} {object}")
 }
 
 /// The findings about the groups that have a quorum, but no working primary.
@@ -88,7 +125,7 @@ pub(super) fn repair_operator(group: &GroupStanding<'_>) -> Option<Step> {
 /// `object` is what a line calls the subject, if it stands for several findings.
 fn of_input(severity: Severity, words: [&str; 4], places: Vec<Place>) -> Finding {
     let [object, title, cause, remedy] = words;
-    let finding = Finding::about_cluster(severity, FindingKind::Incomplete);
+    let finding = Finding::about_cluster(severity, FindingKind::Incomplete).with_subject(object);
     let gist = Gist::of_object(Effect::NotChecked, object).because(cause);
     Finding { remedy: remedy.into(), places, gist, ..finding.saying(title, cause, "") }
 }
@@ -128,14 +165,19 @@ pub(super) fn of_manifests(view: &View<'_>) -> impl Iterator<Item = Finding> {
         let words = [resource, &*title, cause, "audit the cluster in which it runs"];
         of_input(Severity::Medium, words, places)
     });
-    let templates = templates.iter().map(|(kind, place)| {
-        let title = format!("the {kind} in {} is not checked", place.file);
+    let mut by_file: BTreeMap<_, Vec<Place>> = BTreeMap::new();
+    for (kind, place) in templates {
+        by_file.entry((&place.file, kind)).or_default().push(place.clone());
+    }
+    let templates = by_file.into_iter().map(|((file, kind), places)| {
+        let title = format!("the {kind} in {file} is not checked");
         let words = [&format!("a {kind}"), &*title, "it is a template", &render(gaps)];
-        of_input(Severity::Medium, words, vec![place.clone()])
+        of_input(Severity::Medium, words, places).with_subject(format!("template {kind} {file}"))
     });
     let broken = broken.iter().map(|BrokenWorkload { name, cause, places, .. }| {
         let title = format!("the {name} has a mistake, and is not checked");
         of_input(Severity::Medium, [name, &title, cause, "correct the manifest"], places.clone())
+            .with_subject(format!("broken {name}"))
     });
     let mut charts = Vec::from_iter(charts);
     charts.sort_by_key(|(name, _)| !suggests_database(name));
@@ -145,7 +187,8 @@ pub(super) fn of_manifests(view: &View<'_>) -> impl Iterator<Item = Finding> {
         let cause = "Quorate renders no charts or applications, and fetches no URLs";
         let places = distinct(charts.iter().flat_map(|(_, places)| *places).cloned());
         let words = [&counted(charts.len(), "source"), &*title, cause, &render(gaps)];
-        of_input(Severity::Medium, words, places)
+        let all = all_of(charts.iter().map(|(name, _)| name), usize::MAX);
+        of_input(Severity::Medium, words, places).with_subject(all)
     });
     let outside = gaps.outside.iter().map(|(path, places)| {
         let title = format!("{path} was not read");
@@ -167,7 +210,8 @@ pub(super) fn of_budget(budget: ChangedBudget, blocked: &BTreeSet<&Place>) -> Op
     let title =
         format!("it is not known whether PodDisruptionBudget {} blocks a drain", budget.key);
     let severity = if budget.groups.is_empty() { Severity::Low } else { Severity::Medium };
-    let finding = Finding::about_cluster(severity, FindingKind::Incomplete);
+    let finding =
+        Finding::about_cluster(severity, FindingKind::BudgetMayBlock).with_subject(&budget.key);
     Some(Finding {
         gist: Gist::of_object(Effect::MayBlockDrain, &budget.key),
         group: budget.groups.first().cloned(),
@@ -184,7 +228,8 @@ pub(super) fn of_policies(view: &View<'_>) -> impl Iterator<Item = Finding> {
         let words = ["", "a policy cannot be read", mistake, "correct the policy"];
         let gist = Gist::of_object(Effect::BadPolicy, "a policy");
         Finding {
-            kind: FindingKind::Policy,
+            kind: FindingKind::UnreadablePolicy,
+            subject: mistake.clone(),
             gist,
             ..of_input(Severity::High, words, places.clone())
         }

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::kinds::FindingKind;
 use super::remedies::Remedies;
-use super::report::{Finding, FindingKind};
+use super::report::Finding;
 use crate::analysis::rendering::ChangedBudget;
 use crate::api::ObjectMeta;
 use crate::model::Place;
@@ -32,7 +33,12 @@ impl Remedies<'_> {
                 if finding.kind != FindingKind::DrainBlocked {
                     let mut causes = std::mem::take(&mut finding.changed_by);
                     causes.extend(changed_by(self.snapshot, &group.key, &group.pods));
-                    if matches!(finding.kind, FindingKind::NoBudget | FindingKind::BudgetTooLoose) {
+                    if matches!(
+                        finding.kind,
+                        FindingKind::NoBudget
+                            | FindingKind::BudgetTooLoose
+                            | FindingKind::DataInEmptyDir
+                    ) {
                         let of_group = budgets.get(&group.key.to_string()).into_iter().flatten();
                         causes.extend(of_group.cloned());
                     }

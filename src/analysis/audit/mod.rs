@@ -13,6 +13,7 @@ mod findings;
 mod gates;
 mod guarantees;
 mod incomplete;
+mod kinds;
 mod labels;
 mod losses;
 mod manifests;
@@ -49,8 +50,10 @@ pub use accepted::Acceptances;
 pub(crate) use autoscaled::unprepared_for_autoscaler;
 pub(crate) use charts::is_of_helm;
 pub(crate) use field_change::{FieldChange, Operation};
-pub(crate) use gates::{Gate, add_fragile};
+pub(crate) use gates::add_fragile;
 pub(crate) use incomplete::without_primary;
+pub use kinds::FindingKind;
+pub(crate) use kinds::Gate;
 pub use losses::Loss;
 pub(crate) use losses::{LossError, if_lost, lost_hosts};
 pub(crate) use new_volumes::helpful_volume;
@@ -59,7 +62,7 @@ pub(crate) use pending::PendingMember;
 pub(crate) use placed::degraded;
 pub(crate) use remedies::{Remedies, has_leader};
 pub(crate) use report::{
-    Accepted, ClusterLevel, DomainReport, FindingKind, GroupReport, IfLost, LostGroup, PairReport,
+    Accepted, ClusterLevel, DomainReport, GroupReport, IfLost, LostGroup, PairReport,
     PrimariesReport, Severity, Summary,
 };
 pub use report::{AuditReport, Finding, Remedy};
@@ -200,7 +203,6 @@ fn keep_selected(findings: &mut Vec<Finding>, selected: &[GroupReport]) {
     let names: BTreeSet<String> = selected.iter().map(GroupReport::name).collect();
     findings.retain(|finding| match &finding.group {
         Some(group) => names.contains(group),
-        None if finding.is_of_ignored_policy() => true,
         None => !matches!(finding.kind, FindingKind::Policy | FindingKind::DrainBlocked),
     });
 }

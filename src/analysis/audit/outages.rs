@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::incomplete::repair_operator;
-use super::report::{Finding, FindingKind, Remedy, Severity};
+use super::kinds::FindingKind;
+use super::report::{Finding, Remedy, Severity};
 use super::words;
 use crate::analysis::explain::{StaleReplica, describe_asker};
 use crate::analysis::gist::{Effect, Gist};
@@ -124,7 +125,7 @@ fn consequence(
         let effect = if is_open { Effect::MayBeDown } else { Effect::Down };
         let impact = format!("to work again, it needs {}", words::needed(group));
         let impact = if group.placed > 0 { impact } else { String::new() };
-        (Severity::Critical, effect, format!("{name} {}", effect.words().1), impact)
+        (Severity::Critical, effect, format!("{name} {}", effect.predicate(1)), impact)
     } else if group.gaps.contains(&Gap::NoPrimary) {
         let title = format!("{name} may be unable to take writes");
         (Severity::High, Effect::NoWrites, title, String::new())

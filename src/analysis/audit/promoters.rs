@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use super::kinds::FindingKind;
 use super::remedies::{NAME, Remedies};
-use super::report::{Finding, FindingKind, Severity};
+use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::gist::{Effect, Gist};
 use crate::model::Str;
@@ -69,6 +70,8 @@ fn finding(
         places: remedies.places_of_pods(std::iter::empty(), pods),
         remedy: format!("run a second pod of the operator, and keep it off that {word}").into(),
         domains: vec![level.name(domain)],
-        ..Finding::about_cluster(severity, FindingKind::Dependency).saying(&title, &cause, &impact)
+        ..Finding::about_cluster(severity, FindingKind::LateFailover)
+            .with_subject(name)
+            .saying(&title, &cause, &impact)
     })
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::basis::Basis;
+use super::kinds::FindingKind;
 pub use super::remedy::Remedy;
 use super::unknown::Unknown;
 use super::words;
@@ -114,32 +115,6 @@ impl Severity {
     }
 }
 
-/// What a finding is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub enum FindingKind {
-    QuorumInDomain,
-    Infeasible,
-    QuorumInDeclaredDomain,
-    MembersMissing,
-    Untolerant,
-    /// Evictions can stop a database, or wipe the data of its members.
-    BudgetTooLoose,
-    DrainBlocked,
-    NoBudget,
-    Policy,
-    PrimariesPileUp,
-    OneDomainOnly,
-    UnknownLevel,
-    MembersDown,
-    Incomplete,
-    Dependency,
-    Spot,
-    NotGuaranteed,
-    /// A database has several pods, but depends on one particular pod.
-    SinglePoint,
-}
-
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Finding {
@@ -148,6 +123,10 @@ pub struct Finding {
     /// The group that the finding is about. None if it is about no single group, but for example
     /// about the whole cluster or a policy.
     pub group: Option<String>,
+    /// What tells it from other findings of its kind and group, such as a level or a budget. It is
+    /// part of the fingerprint in SARIF, so it has no counts, and depends on no other finding.
+    #[serde(skip)]
+    pub subject: String,
     /// The title, the cause and the impact, as sentences.
     pub text: String,
     /// What is wrong, in a clause that stands alone.
@@ -390,6 +369,7 @@ impl Finding {
             severity,
             kind,
             group: None,
+            subject: String::new(),
             text: String::new(),
             title: String::new(),
             cause: String::new(),
@@ -402,6 +382,10 @@ impl Finding {
             is_of_example_zones: false,
             gist: Gist::default(),
         }
+    }
+
+    pub(super) fn with_subject(self, subject: impl ToString) -> Self {
+        Self { subject: subject.to_string(), ..self }
     }
 
     /// Sets the gist. Unless it names databases, it is about that of the finding.

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::report::{Finding, FindingKind, Severity};
+use super::kinds::FindingKind;
+use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::gist::{Effect, Gist};
 use crate::model::PodKey;
@@ -45,7 +46,7 @@ pub(super) fn finding(
     Some(Finding {
         remedy: Step::inspect(text, plan).into(),
         domains: vec![domain],
-        ..Finding::about(group, Severity::Medium, FindingKind::QuorumInDomain)
+        ..Finding::about(group, Severity::Medium, FindingKind::AtRiskAfterRecovery)
             .saying(&title, &cause, &impact)
             .in_short(Gist::new(Effect::StopsAfterRecovery).if_failed(vec![place]))
     })

@@ -4,8 +4,9 @@
 //! The check for crowded failure domains does not explain these cases. An etcd of two members stops
 //! with either of them, however far apart they are, so it needs another member and not a move.
 
+use super::kinds::FindingKind;
 use super::remedies::Remedies;
-use super::report::{Finding, FindingKind, Severity};
+use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::gist::{Effect, Gist};
 use crate::groups::{Applies, Outage};
@@ -24,8 +25,8 @@ pub(super) fn too_few_hosts(group: &GroupStanding<'_>, remedies: &Remedies<'_>) 
     let usable_hosts = host_level.map_or(0, |level| level.domains);
     // Moving a member helps only if the cluster has enough hosts that the group can use.
     let (kind, remedy) = match usable_hosts < needed_hosts {
-        true => (FindingKind::Infeasible, remedies.feasible(group, HOST, usable_hosts)),
-        false => (FindingKind::QuorumInDomain, "move a member to another host".into()),
+        true => (FindingKind::TooFewHosts, remedies.feasible(group, HOST, usable_hosts)),
+        false => (FindingKind::CopiesOnFewHosts, "move a member to another host".into()),
     };
     let name = words::name(remedies.snapshot, &group.key);
     let title = format!("{name} would stop if any one of its hosts failed");
@@ -44,7 +45,7 @@ pub(super) fn only_host(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> O
     let title = format!("the members of {name} share the only host");
     let plan = Command::quorate("plan").operand(group.key.database());
     let remedy = Step::inspect("add a node, and then plan the move", plan).into();
-    let finding = Finding::about(group, Severity::Info, FindingKind::OneDomainOnly);
+    let finding = Finding::about(group, Severity::Info, FindingKind::OneHostOnly);
     let gist = Gist::new(Effect::NotSpread).because("the cluster has only one host");
     Some(Finding { remedy, ..finding.saying(&title, "", "") }.in_short(gist))
 }

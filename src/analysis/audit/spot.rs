@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::report::{Finding, FindingKind, Severity};
+use super::kinds::FindingKind;
+use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::gist::{Effect, Gist};
 use crate::model::{Labels, Str};

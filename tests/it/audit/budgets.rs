@@ -55,7 +55,7 @@ fn a_missing_budget_and_data_in_an_empty_dir_are_shown() {
     let dump = Dump::case("etcd-karpenter-no-budget");
     assert_eq!(dump.finding("noBudget")["severity"], "info");
     dump.ask("fix db/api-etcd --commands").says("kubectl create poddisruptionbudget");
-    check_json(&Dump::case("kafka-empty-dir").finding("budgetTooLoose"), &["emptyDir"], &[]);
+    check_json(&Dump::case("kafka-empty-dir").finding("dataInEmptyDir"), &["emptyDir"], &[]);
 }
 
 #[test]

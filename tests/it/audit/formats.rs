@@ -1,10 +1,12 @@
 //! The reports in SARIF and JUnit.
 
-use serde_json::json;
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
 
 use crate::clusters::ZONE;
 use crate::clusters::objects::{TIKV, spread};
-use crate::command::{Dump, run};
+use crate::command::{Dump, run, saved_as};
 
 #[test]
 fn sarif_has_a_result_for_each_finding() {
@@ -26,6 +28,51 @@ fn sarif_has_a_result_for_each_finding() {
             .filter(|one| one["partialFingerprints"] == result["partialFingerprints"]);
         assert!(fingerprint.is_string() && same.count() == 1, "{result}");
     }
+}
+
+/// The rule and the fingerprint of each alert, by its message.
+fn alerts(dump: &Dump) -> BTreeMap<String, Value> {
+    // The path of the input is part of a fingerprint.
+    let name = format!("{}.json", std::thread::current().name().unwrap().replace(':', "-"));
+    let file = saved_as(&name, std::fs::read(dump.file()).unwrap());
+    let sarif = run("audit --output sarif", &[&file]).json();
+    let results = sarif["runs"][0]["results"].as_array().unwrap().iter();
+    let identity = |it: &Value| json!([it["ruleId"], it["partialFingerprints"]]);
+    results.map(|it| (it["message"]["text"].to_string(), identity(it))).collect()
+}
+
+#[test]
+fn an_alert_keeps_its_identity_when_another_of_its_kind_is_mended() {
+    let policy = |name: &str| {
+        json!({
+            "apiVersion": "quorate.dev/v1alpha1", "kind": "PlacementPolicy",
+            "metadata": {"namespace": "db", "name": name},
+            "spec": {"selector": {"matchLabels": {"app": name}}},
+        })
+    };
+    let mut dump = Dump::case("kafka-empty-dir");
+    dump.0.extend([policy("first"), policy("second")]);
+    let before = alerts(&dump);
+    let after = alerts(&dump.without(&["first"]));
+
+    assert_eq!(after.len(), before.len() - 1);
+    assert!(after.iter().all(|(text, identity)| before[text] == *identity), "{after:?}");
+}
+
+#[test]
+fn lost_data_and_a_loose_budget_are_two_kinds_of_alerts() {
+    let mut dump = Dump::case("kafka-empty-dir");
+    let namespace = dump.all("Pod").next().unwrap()["metadata"]["namespace"].clone();
+    dump.0.push(json!({
+        "apiVersion": "policy/v1", "kind": "PodDisruptionBudget",
+        "metadata": {"namespace": namespace, "name": "loose"},
+        "spec": {"selector": {}, "maxUnavailable": 3},
+    }));
+    let rules = Vec::from_iter(alerts(&dump).into_values().map(|alert| alert[0].clone()));
+    assert!(
+        ["dataInEmptyDir", "budgetTooLoose"].iter().all(|it| rules.contains(&json!(it))),
+        "{rules:?}"
+    );
 }
 
 #[test]

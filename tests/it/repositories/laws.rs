@@ -11,7 +11,7 @@ use crate::command::{json, saved_as, saved_folder};
 use crate::control_plane::programs;
 use crate::fix::reader::{list, text};
 
-const UNKNOWN: &str = "incomplete";
+const UNKNOWN: [&str; 4] = ["incomplete", "uncertainStop", "noPrimary", "noOperator"];
 
 /// What the audit and the forecast of an upgrade say about an input.
 #[derive(Default)]
@@ -40,9 +40,9 @@ impl Verdicts {
         }
         for finding in list(&audit["findings"]).filter(|it| it["group"].is_string()) {
             // The forecast has these.
-            if !["drainBlocked", "noBudget", "budgetTooLoose"].contains(&text(&finding["kind"]))
-                && !text(&finding["title"]).contains("blocks a drain")
-            {
+            let of_drains =
+                ["drainBlocked", "noBudget", "budgetTooLoose", "budgetMayBlock", "dataInEmptyDir"];
+            if !of_drains.contains(&text(&finding["kind"])) {
                 found.add(name(&finding["group"]), finding);
             }
         }
@@ -79,7 +79,8 @@ impl Verdicts {
     /// Whether it says that it does not know about such a problem.
     fn doubts(&self, name: &str, kind: &str) -> bool {
         let is_of_drain = ["blocks", "stops", "mayBlock", "mayStop"].contains(&kind);
-        let is_open = self.unknown.contains(name) && self.kinds(name).contains(UNKNOWN);
+        let is_open =
+            self.unknown.contains(name) && UNKNOWN.iter().any(|it| self.kinds(name).contains(it));
         is_open || (is_of_drain && self.unknown_drains.contains(name))
     }
 }
