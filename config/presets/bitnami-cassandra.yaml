@@ -1,5 +1,6 @@
 name: bitnami-cassandra
 title: Cassandra (Bitnami chart)
+variants: [bitnami]
 parts:
 - name: nodes
   match:

@@ -1,5 +1,6 @@
 name: bitnami-elasticsearch
 title: Elasticsearch and OpenSearch (Bitnami charts)
+variants: [bitnami]
 parts:
 - name: masters
   match:

@@ -1,5 +1,6 @@
 name: bitnami-etcd
 title: etcd (Bitnami chart)
+variants: [bitnami]
 parts:
 - name: members
   match:

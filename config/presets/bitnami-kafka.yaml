@@ -1,5 +1,6 @@
 name: bitnami-kafka
 title: Apache Kafka (Bitnami chart)
+variants: [bitnami]
 parts:
 - name: controllers
   match:

@@ -1,5 +1,6 @@
 name: bitnami-mariadb-galera
 title: MariaDB Galera (Bitnami chart)
+variants: [bitnami, galera]
 parts:
 - name: members
   match:

@@ -1,5 +1,6 @@
 name: bitnami-mongodb
 title: MongoDB (Bitnami charts mongodb and mongodb-sharded)
+variants: [bitnami]
 parts:
 - name: replset
   match:

@@ -1,5 +1,6 @@
 name: bitnami-mysql
 title: MySQL and MariaDB (Bitnami charts mysql and mariadb)
+variants: [bitnami]
 parts:
 - name: servers
   match:

@@ -1,5 +1,6 @@
 name: bitnami-postgresql-ha
 title: PostgreSQL HA with repmgr (Bitnami chart)
+variants: [bitnami, repmgr]
 parts:
 - name: servers
   match:

@@ -1,5 +1,6 @@
 name: bitnami-postgresql
 title: PostgreSQL (Bitnami chart)
+variants: [bitnami]
 parts:
 - name: servers
   match:

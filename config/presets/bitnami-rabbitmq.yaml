@@ -1,5 +1,6 @@
 name: bitnami-rabbitmq
 title: RabbitMQ (Bitnami chart)
+variants: [bitnami]
 parts:
 - name: nodes
   match:

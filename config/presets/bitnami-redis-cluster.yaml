@@ -1,5 +1,6 @@
 name: bitnami-redis-cluster
 title: Redis Cluster and Valkey Cluster (Bitnami charts)
+variants: [bitnami, redisCluster]
 parts:
 - name: nodes
   match:

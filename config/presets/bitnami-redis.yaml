@@ -1,5 +1,6 @@
 name: bitnami-redis
 title: Redis (Bitnami chart)
+variants: [bitnami]
 parts:
 - name: sentinel-nodes
   match:

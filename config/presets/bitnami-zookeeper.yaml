@@ -1,5 +1,6 @@
 name: bitnami-zookeeper
 title: ZooKeeper (Bitnami chart)
+variants: [bitnami]
 parts:
 - name: ensemble
   match:

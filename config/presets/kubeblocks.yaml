@@ -18,6 +18,7 @@ parts:
   restart: primary
   election: any
   rule: majority
+  promotes: [postgresql, redis]
   size:
     field: spec.replicas
     name: workloads.kubeblocks.io/instance

@@ -1,5 +1,6 @@
 name: percona-xtradb-cluster
 title: Percona XtraDB Cluster
+variants: [galera]
 parts:
 - name: pxc
   match:

@@ -12,6 +12,8 @@ parts:
   restart: harmless
   election: leaderless
   rule: promotion
+  # A gap in monitoring should not stop security updates.
+  needsNoBudget: true
   copies:
     basis: design
     text: each replica of a shard collects all its data
@@ -33,6 +35,7 @@ parts:
   restart: harmless
   election: leaderless
   rule: promotion
+  needsNoBudget: true
   copies:
     basis: assumed
     text: all replicas scrape the same targets
@@ -55,6 +58,7 @@ parts:
   restart: harmless
   election: leaderless
   rule: promotion
+  needsNoBudget: true
   copies:
     basis: design
     text: each member gets all alerts and silences

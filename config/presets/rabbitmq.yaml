@@ -13,6 +13,8 @@ parts:
   rule: copies
   replicationFactor: 3
   needed: 2
+  # The members wait for each other in a hook.
+  needsNoBudget: true
   size: {field: spec.replicas}
   copies:
     basis: unknown

@@ -15,6 +15,7 @@ parts:
   rule: copies
   replicationFactor: 2
   needed: 1
+  pairedByOrdinal: true
   copies:
     basis: assumed
     text: each leader has a follower

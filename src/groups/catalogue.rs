@@ -20,6 +20,7 @@ use super::policy::{CheckPolicy, MEMBERS_MAX, Policy, PolicyError};
 use super::preset::{DeclaringResource, OwnerKind, Preset, PresetError};
 use super::roles::Roles;
 use super::rule::Rule;
+use crate::api::operators::listed_kinds;
 use crate::api::{ClusterPlacementPolicy, CustomResource, PlacementPolicy, Preemption};
 use crate::model::{Labels, Str};
 
@@ -128,7 +129,10 @@ impl Catalogue {
         for preset in presets {
             let first = catalogue.definitions.len();
             let definitions = preset.definitions()?;
-            catalogue.read.extend(super::peculiar::resources(&preset.name));
+            let operator = preset.packaging().operator;
+            catalogue.read.extend(listed_kinds(&operator).map(|[group, kind, plural]| {
+                ResourceKind { group: group.into(), kind: kind.into(), plural: plural.into() }
+            }));
             catalogue.declaring.extend(preset.custom_resource.clone().map(|it| (it, first)));
             if definitions.len() > 1 {
                 catalogue.several.push(preset.name.clone());

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::packaging::Packaging;
 use super::remedy::PresetRemedy;
 use super::rule::Rule;
 use super::terms::Terms;
@@ -75,6 +76,8 @@ pub struct Definition {
     pub copies_apart_by: CopyUnit,
     pub(crate) copies_from: Option<CopiesFrom>,
     pub(crate) terms: Terms,
+    /// None unless a preset knows the pods.
+    pub(crate) packaging: Option<Arc<Packaging>>,
     pub(crate) defaults: Option<Arc<Defaults>>,
 }
 
@@ -155,6 +158,7 @@ impl Definition {
             copies_apart_by: CopyUnit::Member,
             copies_from: None,
             terms: Terms::default(),
+            packaging: None,
             defaults: None,
             patience: PATIENCE_DEFAULT,
             patience_is_set: false,

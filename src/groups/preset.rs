@@ -1,5 +1,7 @@
 //! The file format of presets. A preset describes the pods of one operator or chart.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::copies::Copies;
@@ -10,7 +12,7 @@ use super::definition::{
 use super::election::{Election, SwitchedElection};
 use super::engines::Engine;
 use super::evidence::{Verification, VerifiedBy};
-use super::peculiar;
+use super::packaging::{Packaging, Variant};
 use super::remedy::PresetRemedy;
 use super::restart::Restart;
 use super::rule::{Rule, RuleError, RuleName};
@@ -40,6 +42,9 @@ pub struct Preset {
     /// that sets the number of these pods.
     #[serde(default)]
     pub helpers: Vec<PresetRemedy>,
+    /// How the engines are set up. None counts as empty, except in a copy of a built-in preset.
+    #[serde(default)]
+    pub variants: Option<Vec<Variant>>,
     pub verified: Verification,
 }
 
@@ -118,6 +123,15 @@ pub struct PresetPart {
     /// etcd that its custom resource names.
     #[serde(default, skip_serializing_if = "is_false")]
     pub coordinated: bool,
+    /// Whether pods with the same ordinal in different StatefulSets are created as one shard.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paired_by_ordinal: Option<bool>,
+    /// The engines whose replicas the operator promotes, if it runs many different ones.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub promotes: Option<Vec<Str>>,
+    /// Whether an upgrade of the nodes may go ahead without a PodDisruptionBudget for these pods.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub needs_no_budget: Option<bool>,
 }
 
 /// A rule that applies only if a switch in the database's custom resource is on.
@@ -205,6 +219,13 @@ pub struct OwnerKind {
     pub kind: Str,
 }
 
+impl PresetPart {
+    /// The rule while no switch of the custom resource is on.
+    pub(super) fn plain_rule(&self) -> Result<Rule, RuleError> {
+        Rule::from_parts(self.rule, self.replication_factor, self.needed)
+    }
+}
+
 impl DeclaringResource {
     fn of_kind(&self) -> Option<ResourceKind> {
         let group = self.group.clone();
@@ -270,9 +291,8 @@ impl Preset {
         };
         let selector = compile("match", &part.selector)?;
         part.first_consumers.as_ref().map(|one| compile("firstConsumers", one)).transpose()?;
-        let rule = Rule::from_parts(part.rule, part.replication_factor, part.needed);
         let wrong_rule = |source| PresetError::Rule { preset: self.name.clone(), index, source };
-        let rule = rule.map_err(wrong_rule)?;
+        let rule = part.plain_rule().map_err(wrong_rule)?;
         let switched = part.rules.iter().map(|SwitchedRule { field, rule }| {
             Ok((field.clone(), Rule::from_parts(*rule, None, None)?))
         });
@@ -305,15 +325,8 @@ impl Preset {
             scatter_width: None,
             copies_apart_by: part.copies_apart_by,
             copies_from: part.copies_from.clone(),
-            terms: Terms {
-                engine: self.engine(index, part)?,
-                restart: part.restart,
-                election: part.election,
-                switched_elections: part.elections.clone(),
-                copies: part.copies.as_ref().and_then(Copies::doubt),
-                is_coordinated: part.coordinated,
-                ..peculiar::terms(&self.name, rule)
-            },
+            terms: self.terms(index, part)?,
+            packaging: Some(Arc::new(self.packaging())),
             patience: PATIENCE_DEFAULT,
             patience_is_set: false,
             defaults: None,
@@ -330,13 +343,35 @@ impl Preset {
         Ok(definition)
     }
 
-    fn engine(&self, index: usize, part: &PresetPart) -> Result<Option<&'static str>, PresetError> {
-        let Some(name) = &part.engine else { return Ok(None) };
-        let engine = Engine::named(name).ok_or_else(|| {
-            let expected = "an engine that `quorate presets` lists";
-            self.invalid(format!("parts[{index}].engine"), name.clone(), expected)
-        })?;
-        Ok(Some(engine.name))
+    fn terms(&self, index: usize, part: &PresetPart) -> Result<Terms, PresetError> {
+        let engine = |field: &str, name: &Str| {
+            let expected = "an engine that `quorate presets engines` lists";
+            let invalid =
+                || self.invalid(format!("parts[{index}].{field}"), name.clone(), expected);
+            Engine::named(name).map(|engine| engine.name).ok_or_else(invalid)
+        };
+        let promoted = part.promotes.iter().flatten().map(|name| engine("promotes", name));
+        Ok(Terms {
+            engine: part.engine.as_ref().map(|name| engine("engine", name)).transpose()?,
+            restart: part.restart,
+            election: part.election,
+            switched_elections: part.elections.clone(),
+            copies: part.copies.as_ref().and_then(Copies::doubt),
+            is_coordinated: part.coordinated,
+            is_paired_by_ordinal: part.paired_by_ordinal.unwrap_or(false),
+            promoted_engines: promoted.collect::<Result<_, _>>()?,
+            needs_no_budget: part.needs_no_budget.unwrap_or(false),
+            ..Terms::default()
+        })
+    }
+
+    pub(super) fn packaging(&self) -> Packaging {
+        let resource = self.custom_resource.as_ref();
+        let operator = resource.and_then(|it| api::operators::name_of(&it.group, &it.kind));
+        Packaging {
+            operator: operator.map_or_else(|| self.name.clone(), Str::from),
+            variants: self.variants.clone().unwrap_or_default(),
+        }
     }
 
     fn size_from(&self, index: usize, part: &PresetPart) -> Result<Option<SizeField>, PresetError> {

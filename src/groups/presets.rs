@@ -11,7 +11,14 @@ use crate::model::Str;
 pub(crate) struct Presets(Arc<[(Preset, String)]>);
 
 impl Presets {
-    pub(crate) fn new(own: Vec<(Preset, String)>) -> Self {
+    pub(crate) fn new(mut own: Vec<(Preset, String)>) -> Self {
+        for (preset, _) in &mut own {
+            if let Some(original) =
+                parsed().unwrap_or_default().iter().find(|it| it.name == preset.name)
+            {
+                complete_copy(preset, original);
+            }
+        }
         Self(own.into())
     }
 
@@ -44,6 +51,21 @@ impl Presets {
     #[cfg(feature = "kubernetes")]
     pub(crate) fn own_files(&self) -> Vec<String> {
         self.0.iter().map(|(_, text)| text.clone()).collect()
+    }
+}
+
+/// Up to 1fad79d4, the name of a built-in preset implied these fields. So a copy under that name
+/// gets those that it does not state.
+fn complete_copy(copy: &mut Preset, original: &Preset) {
+    copy.variants = copy.variants.take().or_else(|| original.variants.clone());
+    for part in &mut copy.parts {
+        for old in &original.parts {
+            part.needs_no_budget = part.needs_no_budget.or(old.needs_no_budget);
+            if part.plain_rule().ok() == old.plain_rule().ok() {
+                part.paired_by_ordinal = part.paired_by_ordinal.or(old.paired_by_ordinal);
+                part.promotes = part.promotes.take().or_else(|| old.promotes.clone());
+            }
+        }
     }
 }
 
@@ -152,7 +174,50 @@ const FILES: &[(&str, &str)] = &[
 #[cfg(test)]
 mod tests {
     use super::super::VerifiedBy;
+    use super::super::definition::{Definition, Source};
     use super::*;
+    use crate::api::operators;
+
+    /// All that the program takes from a preset, apart from its name.
+    fn meaning(preset: &Preset) -> Vec<Definition> {
+        let mut definitions = preset.definitions().unwrap();
+        for definition in &mut definitions {
+            definition.source = Source::Owner;
+            let packaging = Arc::make_mut(definition.packaging.as_mut().unwrap());
+            if !operators::has_name(&packaging.operator) {
+                packaging.operator = Str::default();
+            }
+        }
+        definitions
+    }
+
+    #[test]
+    fn a_renamed_copy_means_the_same() {
+        for original in built_in().unwrap() {
+            assert_eq!(original.packaging().operator, original.name);
+            let copy = Preset { name: "fork".into(), ..original.clone() };
+            assert_eq!(meaning(&copy), meaning(&original), "{}", original.name);
+        }
+    }
+
+    #[test]
+    fn a_stored_copy_keeps_what_its_name_implied() {
+        for original in built_in().unwrap() {
+            let mut stored = Preset { variants: None, ..original.clone() };
+            for part in &mut stored.parts {
+                (part.paired_by_ordinal, part.promotes, part.needs_no_budget) = (None, None, None);
+            }
+            let loaded = Presets::new(vec![(stored, String::new())]).all().unwrap();
+            assert_eq!(meaning(&loaded[0]), meaning(&original), "{}", original.name);
+        }
+    }
+
+    #[test]
+    fn a_copy_can_turn_an_implied_field_off() {
+        let text = file("rabbitmq").unwrap().replace("needsNoBudget: true", "needsNoBudget: false");
+        let loaded = Presets::new(vec![(Preset::parse("rabbitmq", &text).unwrap(), text)]);
+        assert!(!meaning(&loaded.all().unwrap()[0])[0].terms.needs_no_budget);
+    }
 
     #[test]
     fn presets_are_called_as_their_files_and_say_where_they_were_seen() {

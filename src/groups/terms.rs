@@ -49,7 +49,7 @@ pub(crate) struct Terms {
     pub is_paired_by_ordinal: bool,
     /// The names of the engines whose replicas the operator promotes. If the pod runs one of them
     /// as a primary with replicas, one surviving member is enough, whatever the preset's rule says.
-    pub promoted_engines: &'static [&'static str],
+    pub promoted_engines: Vec<&'static str>,
     /// Whether an upgrade of the nodes may go ahead although it interrupts these pods.
     pub needs_no_budget: bool,
 }

@@ -237,14 +237,15 @@ impl Declarations {
         {
             settings.add_copies(object, fields, definition);
         }
-        if key.preset == ceph::PRESET && key.part == ceph::PART && !definition.is_rule_of_policy {
+        let is_ceph = definition.packaging.as_ref().is_some_and(|it| it.operator == ceph::PRESET);
+        if is_ceph && key.part == ceph::PART && !definition.is_rule_of_policy {
             // A namespace has at most one Ceph cluster.
             let all = self.0.range(PodKey::new(key.namespace.clone(), "")..);
             let own = all.take_while(|(name, _)| name.namespace == key.namespace);
             let readings = own.flat_map(|(_, namesakes)| namesakes);
             let readings = readings.filter_map(|object| Reading::of(&object.spec, ceph::PRESET));
             settings.add_pools(&readings.collect::<Vec<_>>());
-        } else if let Some(reading) = self.reading(key) {
+        } else if let Some(reading) = self.reading(key, definition) {
             settings.add_reading(reading, definition);
         }
 
@@ -263,17 +264,18 @@ impl Declarations {
     /// vote to pods with these labels.
     pub(super) fn withhold_votes(&self, memberships: &mut [Membership], labels: &Labels) {
         for membership in memberships.iter_mut().filter(|it| it.definition.voters.is_some()) {
-            let reading = self.reading(&membership.key);
+            let reading = self.reading(&membership.key, &membership.definition);
             membership.voter &= !reading.is_some_and(|it| it.withholds_vote(|key| labels.get(key)));
         }
     }
 
-    pub(super) fn reading(&self, key: &GroupKey) -> Option<Reading<'_>> {
-        if key.preset.is_empty() || self.0.is_empty() {
+    pub(super) fn reading(&self, key: &GroupKey, definition: &Definition) -> Option<Reading<'_>> {
+        let operator = &definition.packaging.as_ref()?.operator;
+        if self.0.is_empty() {
             return None;
         }
         let namesakes = self.named(&PodKey::new(key.namespace.clone(), key.cluster.clone()));
-        namesakes.iter().find_map(|object| Reading::of(&object.spec, &key.preset))
+        namesakes.iter().find_map(|object| Reading::of(&object.spec, operator))
     }
 
     /// Returns the total number of voters that the custom resources with these names ask for, plus

@@ -35,6 +35,7 @@ type DerivePods = fn(&Value, &[&Value]) -> Vec<Members>;
 
 /// One kind of custom resource.
 struct Operator {
+    /// The name of the operator, which is that of its built-in preset. Dumps store it.
     preset: &'static str,
     /// `KIND.GROUP`
     kind: &'static str,
@@ -112,8 +113,18 @@ impl Operator {
     }
 }
 
-/// The group, kind and plural of the resources that change a verdict, although this preset reads no
-/// field of them.
+/// The name of the operator that has this kind of custom resource.
+pub(crate) fn name_of(group: &str, kind: &str) -> Option<&'static str> {
+    Operator::of(group, kind).map(|operator| operator.preset)
+}
+
+#[cfg(test)]
+pub(crate) fn has_name(name: &str) -> bool {
+    OPERATORS.iter().any(|operator| operator.preset == name)
+}
+
+/// The group, kind and plural of an operator's resources that change a verdict, although its preset
+/// reads no field of them.
 pub(crate) fn listed_kinds(preset: &str) -> impl Iterator<Item = [&'static str; 3]> {
     OPERATORS.iter().filter(move |operator| operator.preset == preset).filter_map(|operator| {
         let (kind, group) = operator.kind.split_once('.')?;

@@ -9,7 +9,7 @@ use crate::groups::definition::CopyUnit;
 use crate::groups::engines::{CHANGE_PAIRS, Engine, SENTINELS, Server, synchronous_patroni};
 use crate::groups::need::Need;
 use crate::groups::terms::{Applies, Terms};
-use crate::groups::{Definition, GroupKey, Membership, Primary, Rule, ordinal};
+use crate::groups::{Definition, GroupKey, Membership, Packaging, Primary, Rule, ordinal};
 
 /// The cache of definitions for requirements is cleared at this size, because pod settings can
 /// produce any number of them. Groups keep their own references to the ones in use.
@@ -77,7 +77,7 @@ impl Catalogue {
         candidate: MemberCandidate<'_>,
         base: &Membership,
     ) -> Option<Vec<Membership>> {
-        let server = server(candidate, &base.key.preset);
+        let server = server(candidate, base.definition.packaging.as_deref());
         let needs = match base.definition.terms.engine {
             Some(name) => Engine::named(name)?.needs_of(&server),
             None if base.definition.rule == Rule::Promotion => synchronous_patroni(&server),
@@ -130,7 +130,7 @@ impl Catalogue {
         // An operator may add its own failover and divide the database in its own way, so most of
         // the engine's requirements are dropped for its pods.
         let is_operated = candidate.owners.iter().any(|owner| owner.is_custom());
-        let server = server(candidate, "");
+        let server = server(candidate, None);
         let mut needs = engine.needs_of(&server);
         if is_operated || !keeps_data {
             let is_sentinel = |need: &Need| !is_operated && &*need.name == SENTINELS;
@@ -208,7 +208,7 @@ impl Catalogue {
 /// For operators that run many engines, such as KubeBlocks: returns the requirement "one replica is
 /// enough" if the operator promotes replicas of this pod's engine. Otherwise, returns nothing.
 fn promoted(server: &Server<'_>, base: &Definition) -> Vec<Need> {
-    let engines = base.terms.promoted_engines;
+    let engines = &base.terms.promoted_engines;
     if engines.is_empty() {
         return Vec::new();
     }
@@ -227,7 +227,7 @@ fn promoted(server: &Server<'_>, base: &Definition) -> Vec<Need> {
     }))
 }
 
-fn server<'a>(candidate: MemberCandidate<'a>, preset: &'a str) -> Server<'a> {
+fn server<'a>(candidate: MemberCandidate<'a>, preset: Option<&'a Packaging>) -> Server<'a> {
     let workload = |owner: &'a OwnerReference| {
         let hash = candidate.labels.get("pod-template-hash");
         let deployment = hash.and_then(|hash| owner.name.strip_suffix(&**hash)?.strip_suffix('-'));

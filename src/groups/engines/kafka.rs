@@ -49,7 +49,7 @@ fn needs(server: &Server<'_>) -> Vec<Need> {
     if server.setting(FACTOR).is_some() {
         return needs;
     }
-    if !server.preset.is_empty() {
+    if server.preset.is_some() {
         let doubt = "each topic has 3 copies (the default is 1)";
         return needs.into_iter().map(|need| need.doubting_copies(doubt)).collect();
     }

@@ -18,6 +18,7 @@ pub(super) use server::Server;
 pub(crate) use server::{Address, Software};
 pub(super) use sql::{ASYNCHRONOUS, synchronous_patroni};
 
+use super::Packaging;
 use super::need::Need;
 use super::restart::Restart;
 use super::{Election, Origin, Question, Rule};
@@ -117,13 +118,13 @@ pub(crate) const ENGINES: &[Engine] = &[
 ];
 
 impl Software {
-    /// Returns the questions that `--ask` runs in a pod with these labels. `workload` and `preset`
-    /// are the names of the pod's StatefulSet or Deployment, and of its preset.
+    /// Returns the questions that `--ask` runs in a pod with these labels. `workload` is the name
+    /// of the pod's StatefulSet or Deployment.
     pub(crate) fn questions(
         &self,
         labels: &Labels,
         workload: &str,
-        preset: &str,
+        preset: Option<&Packaging>,
     ) -> Vec<InContainer> {
         let server = Server::of_pod(Some(self), labels, workload, preset);
         self.engine().map(|engine| (engine.questions)(&server)).unwrap_or_default()
@@ -152,7 +153,7 @@ impl Engine {
         software: Option<&Software>,
         labels: &Labels,
         workload: &str,
-        preset: &str,
+        preset: Option<&Packaging>,
     ) -> Election {
         let server = Server::of_pod(software, labels, workload, preset);
         (self.other_election)(&server).unwrap_or(self.election)

@@ -39,7 +39,7 @@ fn needs(server: &Server<'_>) -> Vec<Need> {
     let why = "A replica set elects its primary by majority. Arbiters vote too.";
     let mut votes = Need::main("replset", Rule::Majority, why).assuming("all members vote");
     let signs = ["--replSet", "MONGODB_REPLICA_SET_MODE", "MONGODB_REPLICA_SET_NAME"];
-    let is_guess = server.preset.is_empty() && server.setting(&signs).is_none();
+    let is_guess = server.preset.is_none() && server.setting(&signs).is_none();
     if is_guess {
         votes = votes.guessing("the servers are one replica set");
     } else {

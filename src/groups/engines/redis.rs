@@ -4,6 +4,7 @@ use super::server::{Process, Server};
 use super::sql::{ROLES, Replication, with_confirming};
 use super::{Check, Election, Engine, InContainer, Restart, engine};
 use crate::groups::need::Need;
+use crate::groups::packaging::Variant;
 use crate::groups::roles::{REDIS_CLUSTER, REDIS_REPLICATION, SENTINEL};
 use crate::groups::terms::{Applies, Counting, Fact};
 use crate::groups::{MEMBERS_MAX, Rule};
@@ -49,7 +50,7 @@ fn needs(server: &Server<'_>) -> Vec<Need> {
     let confirming = server.setting(&["--min-replicas-to-write"]);
     let (sentinels, servers): (Vec<&Process>, Vec<&Process>) =
         server.processes().iter().partition(|process| is_sentinel(process));
-    let is_node = !server.preset.is_empty() && server.role(&["node"]).is_some();
+    let is_node = server.preset.is_some() && server.role(&["node"]).is_some();
     if is_node || (!sentinels.is_empty() && !servers.is_empty()) {
         let need = failover("sentinel-nodes", sentinels.first().copied()).led_by_first();
         return vec![if confirming.is_some() { with_confirming(need, confirming) } else { need }];
@@ -97,7 +98,8 @@ fn is_cluster(server: &Server<'_>) -> bool {
         Some(enabled) => enabled.value != "no",
         None => {
             server.setting(&signs).is_some()
-                || [server.image(), server.preset, server.workload].into_iter().any(is_named)
+                || server.has_variant(Variant::RedisCluster)
+                || [server.image(), server.workload].into_iter().any(is_named)
                 || server.processes().iter().any(|one| one.ports.contains(&CLUSTER_BUS_PORT))
         }
     }

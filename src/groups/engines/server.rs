@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::{Engine, InContainer};
 use crate::api::{self, settings};
 use crate::groups::need::Need;
+use crate::groups::packaging::{Packaging, Variant};
 use crate::groups::terms::{Applies, Backend, Fact, Outage};
 use crate::groups::{Question, Rule, ordinal};
 use crate::model::{Labels, Str};
@@ -60,8 +61,8 @@ pub(in crate::groups) struct Server<'a> {
     /// The `ordinals.start` of the pod's StatefulSet.
     pub first_ordinal: u32,
     pub has_claims: bool,
-    /// The preset that knows the pod; empty if none does.
-    pub preset: &'a str,
+    /// What the preset of the pod says. None if no preset knows it.
+    pub preset: Option<&'a Packaging>,
 }
 
 /// A variable or an argument that a container has.
@@ -170,7 +171,7 @@ impl<'a> Server<'a> {
         software: Option<&'a Software>,
         labels: &'a Labels,
         workload: &'a str,
-        preset: &'a str,
+        preset: Option<&'a Packaging>,
     ) -> Self {
         Self {
             software,
@@ -198,8 +199,12 @@ impl<'a> Server<'a> {
         Vec::from_iter(self.processes().first().map(|main| (question, main.name.clone())))
     }
 
+    pub(super) fn has_variant(&self, variant: Variant) -> bool {
+        self.preset.is_some_and(|preset| preset.variants.contains(&variant))
+    }
+
     pub(super) fn is_bitnami(&self) -> bool {
-        self.preset.starts_with("bitnami")
+        self.has_variant(Variant::Bitnami)
             || self.processes().first().is_some_and(|process| process.is_bitnami)
     }
 

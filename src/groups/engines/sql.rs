@@ -4,6 +4,7 @@ use super::server::{Address, Server, Setting, stem};
 use super::{Check, Election, Engine, Restart, engine};
 use crate::api::settings::PATRONI_STORES;
 use crate::groups::need::Need;
+use crate::groups::packaging::Variant;
 use crate::groups::terms::{Applies, Counting, Fact, Outage};
 use crate::groups::{Rule, roles};
 
@@ -136,7 +137,7 @@ impl Replication {
         if !is_primary {
             // Without a suffix such as `-replica`, the StatefulSet's name does not link it to its
             // primary. So the primary's address is added as a dependency.
-            if server.preset.is_empty() && stem(server.workload, ROLES) == server.workload {
+            if server.preset.is_none() && stem(server.workload, ROLES) == server.workload {
                 all = server.with_backend(all, self.source(server).as_slice(), "its primary");
             }
             return vec![all];
@@ -160,7 +161,7 @@ impl Replication {
     /// then notes that it is unknown whether the pods have the same data.
     fn needs_with_doubt(&self, server: &Server<'_>, confirming: Option<Setting<'_>>) -> Vec<Need> {
         let needs = self.needs(server, confirming);
-        if self.role(server).1.is_some() || !server.preset.is_empty() {
+        if self.role(server).1.is_some() || server.preset.is_some() {
             return needs;
         }
         needs.into_iter().map(|need| need.doubting_copies("the pods have the same data")).collect()
@@ -232,7 +233,7 @@ fn postgresql(server: &Server<'_>) -> Vec<Need> {
     let waits = server.setting(&modes).is_none_or(|mode| !["off", "local"].contains(&mode.value));
     let counts = ["POSTGRES_NUM_SYNCHRONOUS_REPLICAS", "POSTGRESQL_NUM_SYNCHRONOUS_REPLICAS"];
     let confirming = if waits { server.setting(&counts) } else { None };
-    let is_repmgr = image.ends_with("repmgr") || server.preset == "bitnami-postgresql-ha";
+    let is_repmgr = image.ends_with("repmgr") || server.has_variant(Variant::Repmgr);
     if is_repmgr || server.setting(&["REPMGR_PARTNER_NODES"]).is_some() {
         let why = "repmgr can promote a standby that does not reach the primary. To avoid two \
                    primaries, a majority is assumed, including the witness.";
@@ -278,9 +279,11 @@ fn galera_or_group(server: &Server<'_>) -> Option<Fact> {
         return Some(Fact::read(text, setting.name));
     }
     let is_named = |name: &str| name.contains("galera") || name.contains("xtradb");
-    let names = [server.image(), server.workload, server.preset];
+    let is_galera = server.has_variant(Variant::Galera)
+        || is_named(server.image())
+        || is_named(server.workload);
     let has_port = server.processes().iter().any(|process| process.ports.contains(&4567));
-    (has_port || names.into_iter().any(is_named)).then(|| Fact::assumed(text))
+    (has_port || is_galera).then(|| Fact::assumed(text))
 }
 
 fn mysql(server: &Server<'_>) -> Vec<Need> {

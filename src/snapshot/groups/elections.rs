@@ -30,7 +30,12 @@ impl Group {
             let software = pod.template.software.as_deref();
             let engine = terms.engine.and_then(Engine::named).or_else(|| software?.engine())?;
             let workload = pod.parent().map_or("", |owner| &owner.name);
-            Some(engine.election_of(software, &pod.labels, workload, &membership.key.preset))
+            Some(engine.election_of(
+                software,
+                &pod.labels,
+                workload,
+                membership.definition.packaging.as_deref(),
+            ))
         })
     }
 

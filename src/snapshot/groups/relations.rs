@@ -42,7 +42,9 @@ impl Groups {
             return vec![(&REDIS_CLUSTER, pod.main_container().into())];
         }
         let workload = pod.parent().map_or("", |owner| &owner.name);
-        software.questions(&pod.labels, workload, &key.preset)
+        let preset =
+            self.by_key.get(key).and_then(|group| group.definition()?.packaging.as_deref());
+        software.questions(&pod.labels, workload, preset)
     }
 
     /// Whether a preset, a policy or the pods show that the database of a group is a Redis Cluster.
@@ -238,8 +240,10 @@ impl Groups {
 
     /// Whether the operator keeps the database stopped in this pod.
     pub(crate) fn is_fenced(&self, pod: &PodInfo) -> bool {
-        let keys = self.of_known(&pod.uid).iter().map(|membership| &membership.key);
-        keys.filter_map(|key| self.declarations.reading(key)).any(|it| it.is_fenced(&pod.key.name))
+        let memberships = self.of_known(&pod.uid).iter();
+        let mut readings =
+            memberships.filter_map(|it| self.declarations.reading(&it.key, &it.definition));
+        readings.any(|reading| reading.is_fenced(&pod.key.name))
     }
 
     fn in_namespace(&self, namespace: &Str) -> impl Iterator<Item = (&GroupKey, &Group)> + use<'_> {

@@ -5,6 +5,7 @@ mod advice;
 mod assumptions;
 mod budgets;
 mod cloudnative_pg;
+mod copied_presets;
 mod domains;
 mod engines;
 mod failovers;
