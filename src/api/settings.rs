@@ -1,6 +1,7 @@
 //! The variables and arguments of containers that say how a database replicates. All others are
 //! dropped while a pod is decoded, because they may contain passwords.
 
+use itertools::Itertools;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
@@ -282,7 +283,7 @@ fn patroni_settings(document: &str) -> String {
         .filter(|word| !word.is_empty())
         .collect();
     let pairs = words.windows(2).filter(|pair| PATRONI_KEYS.contains(&pair[0]));
-    pairs.map(|pair| pair.join(": ")).collect::<Vec<_>>().join("\n")
+    pairs.map(|pair| pair.join(": ")).join("\n")
 }
 
 fn text(value: &Value) -> String {

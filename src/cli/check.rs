@@ -21,6 +21,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use itertools::Itertools;
 use serde::Serialize;
 
 use self::profiles::Server;
@@ -176,7 +177,7 @@ fn scheduler_names(unserved: &BTreeMap<Str, Vec<PodKey>>) -> AdvisedCheck {
         return AdvisedCheck::good("scheduler names", "no pod waits for a missing scheduler");
     };
 
-    let all = unserved.iter().map(|(name, pods)| {
+    let mut all = unserved.iter().map(|(name, pods)| {
         let pods = all_of(pods, NAMES_SHOWN_MAX);
         format!("no scheduler named {name} runs, so these pods wait: {pods}")
     });
@@ -184,7 +185,7 @@ fn scheduler_names(unserved: &BTreeMap<Str, Vec<PodKey>>) -> AdvisedCheck {
     let other = "correct schedulerName if it is misspelled, or start that scheduler";
     let other = Step::inspect(other, show.flag("--output", "yaml"));
     let step = if unserved.contains_key(SCHEDULER_NAME) { start_scheduler() } else { other };
-    AdvisedCheck::problem("scheduler names", all.collect::<Vec<_>>().join("; "), step)
+    AdvisedCheck::problem("scheduler names", all.join("; "), step)
 }
 
 fn start_scheduler() -> Step {

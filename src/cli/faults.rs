@@ -4,6 +4,7 @@ use std::process::ExitCode;
 use std::str::FromStr;
 use std::thread::available_parallelism;
 
+use itertools::Itertools;
 use serde::Serialize;
 use serde_json::json;
 
@@ -114,7 +115,7 @@ pub(super) fn run(
         ),
         Some("all") => runner.run_all(output),
         Some(name) => {
-            let names = || Bug::every().map(Bug::name).collect::<Vec<_>>().join(", ");
+            let names = || Bug::every().map(Bug::name).join(", ");
             let bug = Bug::of_name(name)
                 .ok_or_else(|| anyhow::anyhow!("--plant: {name:?}: expected all, {}", names()))?;
             runner.run_once(Some(bug), output)
@@ -198,8 +199,8 @@ fn text(all: &FaultsReport) -> String {
     text += &phases_text(phases);
     text.extend(repair.as_ref().map(repair_text));
     if !report.extender.is_empty() {
-        let counts = report.extender.iter().map(|(what, times)| format!("{times} {what}"));
-        text += &format!("\nextender: {}\n", Vec::from_iter(counts).join(", "));
+        let mut counts = report.extender.iter().map(|(what, times)| format!("{times} {what}"));
+        text += &format!("\nextender: {}\n", counts.join(", "));
     }
     text += &checks_text(checks);
     for violation in &report.violations {

@@ -1,5 +1,7 @@
 //! The plugins that a file can name: those of Quorate, and those that only kube-scheduler has.
 
+use itertools::Itertools;
+
 use super::PluginPoints;
 use super::extension_point::ExtensionPoint;
 use super::types::{Base, Plugin};
@@ -76,7 +78,7 @@ impl<'a> KnownPlugins<'a> {
     /// All names, for error messages.
     pub(super) fn names(&self) -> String {
         let ours = self.catalog.iter().map(|plugin| plugin.name);
-        ours.chain(self.unsupported()).collect::<Vec<_>>().join(", ")
+        ours.chain(self.unsupported()).join(", ")
     }
 
     /// The extension points at which the plugin decides something.

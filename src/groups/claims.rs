@@ -6,6 +6,8 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use super::candidate::MemberCandidate;
 use super::catalogue::Catalogue;
 use super::definition::Definition;
@@ -144,8 +146,8 @@ impl Definition {
 /// Replaces each number in a claim's name with `#`: `db-1-wal` becomes `db-#-wal`.
 pub(crate) fn without_numbers(claim: &str) -> Str {
     let is_number = |word: &str| word.parse::<u32>().is_ok();
-    let words = claim.split('-').map(|word| if is_number(word) { "#" } else { word });
-    words.collect::<Vec<_>>().join("-").into()
+    let mut words = claim.split('-').map(|word| if is_number(word) { "#" } else { word });
+    words.join("-").into()
 }
 
 /// Cuts a claim's name after its last number, to get the member's name: both `db-1` and `db-1-wal`

@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use super::Str;
 
 /// The nodes whose names can be cut at the first dot, and still stay distinct.
@@ -42,11 +44,11 @@ impl NodeNames {
         if self.cut.is_empty() {
             return text.to_owned();
         }
-        let words = text.split(' ').map(|word| {
+        let mut words = text.split(' ').map(|word| {
             let name = word.trim_matches(['(', ')', ',', '.', ':', ';']);
             word.replacen(name, self.short(name), 1)
         });
-        Vec::from_iter(words).join(" ")
+        words.join(" ")
     }
 }
 

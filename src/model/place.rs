@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::Str;
 
 /// The line at which an object or a patch starts.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[non_exhaustive]
 pub struct Place {
     /// The path as the user has given it, or `-` for standard input.

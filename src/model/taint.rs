@@ -1,5 +1,6 @@
 //! Taints of nodes, and tolerations of pods.
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use super::Str;
@@ -59,11 +60,11 @@ impl Toleration {
 impl Taint {
     /// `dedicated=db:NoSchedule`
     pub(crate) fn names(taints: &[&Self]) -> String {
-        let names = taints.iter().map(|taint| match &*taint.value {
+        let mut names = taints.iter().map(|taint| match &*taint.value {
             "" => format!("{}:{}", taint.key, taint.effect),
             value => format!("{}={value}:{}", taint.key, taint.effect),
         });
-        names.collect::<Vec<_>>().join(" and ")
+        names.join(" and ")
     }
 
     /// Whether pods without a matching toleration cannot run on the node. `PreferNoSchedule` is

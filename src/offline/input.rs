@@ -6,6 +6,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use itertools::Itertools;
 use thiserror::Error;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -402,8 +403,9 @@ fn first_few(mut warnings: Vec<String>) -> Vec<String> {
 fn namespace_of(path: &str) -> Str {
     let stem = path.strip_suffix(".gz").unwrap_or(path);
     let stem = stem.rsplit_once('.').map_or(stem, |(stem, _)| stem).to_ascii_lowercase();
-    let words = stem.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
-    let mut name = words.collect::<Vec<_>>().join("-");
+    let mut words =
+        stem.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    let mut name = words.join("-");
     if name.len() > NAMESPACE_BYTES_MAX {
         let hash = format!("-{:08x}", xxh3_64(name.as_bytes()) as u32);
         name.truncate(NAMESPACE_BYTES_MAX - hash.len());

@@ -1,6 +1,8 @@
 //! Which databases get a row in the map of a large cluster, and the line that counts the others.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+
+use itertools::Itertools;
 
 use super::grid::worst_first;
 use crate::analysis::words::{NAMED_MAX, database};
@@ -25,8 +27,7 @@ pub(super) struct Excerpt<'a> {
 /// The ways to show a map in at most `most` rows, the shortest first. The second is the usual one.
 pub(super) fn excerpts<'a>(map: &'a Map, health: &MapHealth, most: usize) -> Vec<Excerpt<'a>> {
     let parts = worst_first(map, health);
-    let mut seen = BTreeSet::new();
-    let worst = parts.iter().filter(|part| seen.insert(database(&part.name)));
+    let worst = parts.iter().unique_by(|part| database(&part.name));
     let mut worst = Vec::from_iter(worst.map(|part| (health.rating(map, part), *part)));
     // That a single instance stops with its host is no news.
     let is_news = |rating| matches!(rating, Rating::Down | Rating::AtRisk | Rating::Unknown);

@@ -8,6 +8,7 @@ mod verdict;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use itertools::Itertools;
 use minijinja::context;
 use minijinja::value::Serde;
 use serde::Serialize;
@@ -166,7 +167,7 @@ impl BenchReport {
 
     fn row(&self, title: &str, cell: impl Fn(&str) -> Option<String>) -> Vec<String> {
         let cells = self.strategies.iter().map(|name| cell(name).unwrap_or_else(|| "-".to_owned()));
-        [Vec::from_iter(title.lines().map(plain)).join("\n")].into_iter().chain(cells).collect()
+        [title.lines().map(plain).join("\n")].into_iter().chain(cells).collect()
     }
 
     /// What neither result counts.

@@ -3,6 +3,7 @@
 //! A sentence that has the problem, its cause and its remedy needs a second reading, and hides a
 //! warning in its middle. So each fact gets a line, and each risk comes before the first command.
 
+use itertools::Itertools;
 use serde::Serialize;
 
 use super::invocation::Invocation;
@@ -345,7 +346,7 @@ fn instruction(step: &Step, depth: Depth) -> String {
     let parts = step.parts.iter().filter(|part| part.0 == Label::Fix);
     match &step.brief {
         Brief::Move(line, _) if depth != Depth::Commands => sentence(line),
-        _ => Vec::from_iter(parts.map(|part| sentence(&part.1))).join(" "),
+        _ => parts.map(|part| sentence(&part.1)).join(" "),
     }
 }
 

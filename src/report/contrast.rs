@@ -3,6 +3,7 @@
 //! Naming a winner would hide how small its lead is, and a tie would need another sentence. So
 //! strategies with the same value share a phrase or a bar, and the reader sees each value.
 
+use itertools::Itertools;
 use serde::Serialize;
 
 use super::screen::{Screen, Tone};
@@ -80,7 +81,7 @@ pub(super) fn clause(
         let middle = own.unwrap_or(0).clamp(1, ties.len() - 2);
         ties = [0, middle, ties.len() - 1].map(|place| ties[place].clone()).into();
     }
-    let phrases = ties.iter().enumerate().map(|(place, tie)| {
+    let mut phrases = ties.iter().enumerate().map(|(place, tie)| {
         let named = tie.iter().find(|it| it.name == lead).unwrap_or(&tie[0]);
         let names = match tie.len() {
             ..=2 => all_of(tie.iter().map(|it| &it.name), 2),
@@ -90,7 +91,7 @@ pub(super) fn clause(
         let value = if place == 0 { first(&tie[0].label) } else { other(&tie[0].label) };
         format!("{and}{value} with {names}")
     });
-    Vec::from_iter(phrases).join(", ")
+    phrases.join(", ")
 }
 
 /// Whether the mean is at most twice its standard error. A single seed shows no noise.
@@ -110,7 +111,7 @@ impl Bars {
             label: tie[0].label.clone(),
             names: match tie.len() {
                 all if all > 1 && ties.len() == 1 => "each strategy".to_owned(),
-                _ => Vec::from_iter(tie.iter().map(|it| plain(&it.name))).join(", "),
+                _ => tie.iter().map(|it| plain(&it.name)).join(", "),
             },
         });
         Self { title: title.into(), bars: bars.collect() }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
+
 use super::figures::Cells;
 use super::headline::word;
 use super::screen::Screen;
@@ -68,8 +70,8 @@ fn safe_domains(Exposure { level, safe, feasible, reasons, .. }: &Exposure) -> S
     if *feasible > 0 {
         return format!("The pod also fits in {place}, where it would be safe.");
     }
-    let reasons = reasons.iter().map(|own| format!("{} {}", own.nodes, printable(&own.reason)));
-    let reasons = reasons.collect::<Vec<_>>().join("; ");
+    let mut reasons = reasons.iter().map(|own| format!("{} {}", own.nodes, printable(&own.reason)));
+    let reasons = reasons.join("; ");
     format!("The pod would be safe in {place}, but no node there takes it: {reasons}.")
 }
 
@@ -128,12 +130,13 @@ pub(super) fn tables(report: &Explanation, screen: &Screen) -> String {
             table(&["rejected by", "nodes", "only by it", "reason"], 1..3, screen.columns);
         for stage in &report.stages {
             let reasons = stage.reasons.iter();
-            let reasons = reasons.map(|own| format!("{} {}", own.nodes, printable(&own.reason)));
+            let mut reasons =
+                reasons.map(|own| format!("{} {}", own.nodes, printable(&own.reason)));
             rows.add_row([
                 stage.plugin.to_string(),
                 stage.refused.to_string(),
                 stage.fit_without.to_string(),
-                reasons.collect::<Vec<_>>().join("\n"),
+                reasons.join("\n"),
             ]);
         }
         text += &format!("\n{}\n", rows.trim_fmt());

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use super::card::Card;
 use super::entry::Entry;
 use super::headline::{MissingInput, down_nodes, opening};
@@ -211,8 +213,9 @@ fn preemptions_text(report: &DrainReport, screen: &Screen) -> String {
         ("In another order, evicted pods may preempt", &report.may_be_preempted),
     ];
     let sentences = lists.into_iter().filter(|(_, pods)| !pods.is_empty());
-    let sentences = sentences.map(|(text, pods)| format!("{text} {}.", all_of(pods, NAMED_MAX)));
-    let text = Vec::from_iter(sentences).join(" ");
+    let mut sentences =
+        sentences.map(|(text, pods)| format!("{text} {}.", all_of(pods, NAMED_MAX)));
+    let text = sentences.join(" ");
     if text.is_empty() { text } else { format!("\n{}", screen.wrap("", &text)) }
 }
 

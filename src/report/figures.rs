@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
 use serde::Serialize;
 
 use super::screen::Screen;
@@ -207,7 +208,7 @@ impl Cells {
             Vec::from_iter([name].into_iter().chain(different.iter().map(|it| row[*it].clone())))
         };
         let rows = grouped(&self.rows, |row| &row[1..]).into_iter().map(|same| {
-            let names = Vec::from_iter(same.iter().map(|row| &*row[0])).join(", ");
+            let names = same.iter().map(|row| &*row[0]).join(", ");
             pick(
                 Screen { columns: NAMES_COLUMNS, ..*screen }.wrap("", &names).trim_end().into(),
                 same[0],

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
 use rustc_hash::FxHashMap;
 use serde::Serialize;
 
@@ -194,13 +195,12 @@ fn rows<'a>(
     };
     let mut parts: FxHashMap<&str, Vec<&Database>> = FxHashMap::default();
     map.databases.iter().for_each(|it| parts.entry(database(&it.name)).or_default().push(it));
-    let mut seen = BTreeSet::new();
     let rows = shown.iter().map(|part| {
         let mut others = parts.get(database(&part.name)).into_iter().flatten();
         let is_whole = others.all(|other| other.name == part.name || look(other) == look(part));
         (if is_whole { database(&part.name) } else { &part.name }, *part)
     });
-    Vec::from_iter(rows.filter(|(name, _)| seen.insert(*name))).into_iter()
+    Vec::from_iter(rows.unique_by(|(name, _)| *name)).into_iter()
 }
 
 /// The databases of a map by their ratings. Of those that one failure stops, the one comes first
@@ -423,11 +423,11 @@ impl GridColumns<'_> {
     /// The two lines of the header.
     fn lines(&self) -> [String; 2] {
         let groups = self.headers.chunk_by(|one, other| one.above == other.above);
-        let above = groups
+        let mut above = groups
             .map(|group| format!("{:width$}", printable(group[0].above), width = width(group)));
-        let names =
+        let mut names =
             self.headers.iter().map(|one| format!("{:width$}", one.text(), width = one.width));
-        [above.collect::<Vec<_>>().join("  "), names.collect::<Vec<_>>().join("  ")]
+        [above.join("  "), names.join("  ")]
     }
 
     fn cell(&self, row: usize, column: usize) -> String {
@@ -435,10 +435,10 @@ impl GridColumns<'_> {
     }
 
     fn row(&self, row: usize) -> String {
-        let cells = self.headers.iter().enumerate().map(|(column, header)| {
+        let mut cells = self.headers.iter().enumerate().map(|(column, header)| {
             format!("{:width$}", self.cell(row, column), width = header.width)
         });
-        cells.collect::<Vec<_>>().join("  ")
+        cells.join("  ")
     }
 }
 

@@ -1,5 +1,7 @@
 //! How the user calls this program, so that commands in the output work when copied.
 
+use itertools::Itertools;
+
 use crate::model::{NodeNames, Str};
 use crate::steps::{Command, quote};
 
@@ -32,7 +34,7 @@ impl Invocation {
     pub fn command<'a>(&'a self, arguments: impl IntoIterator<Item = &'a str>) -> String {
         let flags = self.cluster.iter().map(|flag| &**flag);
         let quoted = arguments.into_iter().chain(flags).map(quote);
-        [self.program.clone()].into_iter().chain(quoted).collect::<Vec<_>>().join(" ")
+        [self.program.clone()].into_iter().chain(quoted).join(" ")
     }
 
     /// The flags that point kubectl at the same cluster, with their values.

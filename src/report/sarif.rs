@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -118,5 +119,5 @@ fn uri(source: &str) -> String {
         "." | ".." => segment.to_owned(),
         _ => url_segment(segment),
     };
-    source.trim_start_matches('/').split('/').map(encode).collect::<Vec<_>>().join("/")
+    source.trim_start_matches('/').split('/').map(encode).join("/")
 }

@@ -1,6 +1,7 @@
 //! The terminal: its width, and whether it shows colours.
 
 use anstyle::{AnsiColor, Effects, Reset, Style};
+use itertools::Itertools;
 use textwrap::{Options, WordSplitter};
 
 use crate::steps::printable;
@@ -101,7 +102,7 @@ impl Screen {
 }
 
 fn printable_lines(text: &str) -> String {
-    text.split('\n').map(printable).collect::<Vec<_>>().join("\n")
+    text.split('\n').map(printable).join("\n")
 }
 
 #[cfg(test)]

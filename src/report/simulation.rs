@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
+
 use super::caveats::{caveat_lines, down_domains};
 use super::figures::{Cells, Column, Series};
 use super::grid::{grid, worst_first};
@@ -59,7 +61,7 @@ impl<'a> SimulationView<'a> {
         }
         let runs = self.rows.iter().map(|row| row.figures()).collect();
         let today = verdict(&[Series { name: String::new(), runs }]);
-        [self.pods()].into_iter().chain(today).collect::<Vec<_>>().join(" ")
+        [self.pods()].into_iter().chain(today).join(" ")
     }
 
     /// The sentences below the verdict.
@@ -75,8 +77,8 @@ impl<'a> SimulationView<'a> {
         lines.extend(self.waits());
         lines.extend(input_notes(notes));
         if !ignored.is_empty() {
-            let kinds = ignored.iter().map(|(kind, count)| format!("{count} {kind}"));
-            lines.push(format!("Ignored objects: {}.", kinds.collect::<Vec<_>>().join(", ")));
+            let mut kinds = ignored.iter().map(|(kind, count)| format!("{count} {kind}"));
+            lines.push(format!("Ignored objects: {}.", kinds.join(", ")));
         }
         lines
     }
@@ -200,8 +202,8 @@ impl<'a> SimulationView<'a> {
     fn first_refusal(&self) -> Option<String> {
         let SimulationReport { pods, strategy, .. } = self.report;
         let pod = pods.iter().find(|pod| pod.node.is_empty() && !pod.refusals.is_empty())?;
-        let reasons = pod.refusals.iter().map(|it| format!("{} {}", it.nodes, it.reason));
-        let reasons = reasons.collect::<Vec<_>>().join("; ");
+        let mut reasons = pod.refusals.iter().map(|it| format!("{} {}", it.nodes, it.reason));
+        let reasons = reasons.join("; ");
         Some(format!("With {strategy}, no node takes {}/{}: {reasons}.", pod.namespace, pod.name))
     }
 

@@ -8,7 +8,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 
-use rustc_hash::FxHashMap;
+use indexmap::IndexMap;
+use itertools::Itertools;
 
 use super::card::{Card, PLACES_SHOWN_MAX};
 use super::entry::Entry;
@@ -78,20 +79,11 @@ pub(super) fn grouped<T, K: Eq + Hash>(
     items: impl IntoIterator<Item = T>,
     key: impl Fn(&T) -> K,
 ) -> Vec<Vec<T>> {
-    let mut all: Vec<Vec<T>> = Vec::new();
-    let mut places = FxHashMap::default();
+    let mut groups: IndexMap<K, Vec<T>> = IndexMap::new();
     for item in items {
-        let place = *places.entry(key(&item)).or_insert(all.len());
-        match all.get_mut(place) {
-            Some(same) => same.push(item),
-            None => all.push(vec![item]),
-        }
+        groups.entry(key(&item)).or_default().push(item);
     }
-    all
-}
-
-fn distinct<T: Copy + Eq + Hash>(items: impl IntoIterator<Item = T>) -> Vec<T> {
-    grouped(items, |item| *item).into_iter().map(|same| same[0]).collect()
+    groups.into_values().collect()
 }
 
 impl<'a> Topic<'a> {
@@ -116,15 +108,20 @@ impl<'a> Topic<'a> {
     }
 
     fn objects(&self) -> usize {
-        distinct(self.entries.iter().map(|entry| &entry.object)).len()
+        self.entries.iter().map(|entry| &entry.object).unique().count()
     }
 
     fn databases(&self) -> Vec<&'a str> {
-        distinct(self.entries.iter().flat_map(|it| &it.gist.databases).map(String::as_str))
+        self.entries
+            .iter()
+            .flat_map(|it| &it.gist.databases)
+            .map(String::as_str)
+            .unique()
+            .collect_vec()
     }
 
     fn subjects(&self) -> Vec<&'a str> {
-        distinct(self.entries.iter().flat_map(|entry| entry.subjects()))
+        self.entries.iter().flat_map(|entry| entry.subjects()).unique().collect_vec()
     }
 
     fn has_one_title(&self) -> bool {
@@ -133,7 +130,7 @@ impl<'a> Topic<'a> {
 
     /// Whether a card of this size shows all names and all advice.
     pub(super) fn is_complete(&self, size: Size) -> bool {
-        let words = grouped(&self.entries, |entry| fix_words(entry)).len();
+        let words = self.entries.iter().map(|entry| fix_words(entry)).unique().count();
         let has_all =
             words <= self.ways().len().min(EXAMPLES_MAX) && self.databases().len() <= NAMED_MAX;
         size == Size::Whole && (self.objects() == 1 || has_all)
@@ -171,7 +168,8 @@ impl<'a> Topic<'a> {
             Subject::Object => all_of(&subjects, named.max(1)),
         };
         let verb = self.effect().predicate(subjects.len());
-        let failures = distinct(self.entries.iter().flat_map(|entry| &entry.gist.failures));
+        let failures =
+            self.entries.iter().flat_map(|entry| &entry.gist.failures).unique().collect_vec();
         let failures = any_of(failures, TITLED_MAX);
         let when = if failures.is_empty() { failures } else { format!(" if {failures} failed") };
         (format!("{names} {verb}{when}"), unnamed)
@@ -234,7 +232,8 @@ impl<'a> Topic<'a> {
             let lines = self.entries.iter().map(|entry| (entry.facts.only(&[label]), *entry));
             grouped(lines, |(lines, _)| lines.words())
         });
-        let mut shared = distinct(self.entries.iter().map(|entry| entry.gist.cause.as_str()));
+        let mut shared =
+            self.entries.iter().map(|entry| entry.gist.cause.as_str()).unique().collect_vec();
         shared.retain(|cause| !cause.is_empty() && self.objects() > 1);
         let most = if size == Size::Whole { NAMED_MAX } else { 1 };
         // If one fix stands for all, so does one cause.
@@ -248,7 +247,7 @@ impl<'a> Topic<'a> {
                 shared.iter().fold(Card::untitled(), |card, cause| card.say(Label::Cause, cause))
             }
             _ => causes.iter().take(most).fold(Card::untitled(), |card, same| {
-                let names = all_of(distinct(same.iter().map(|it| &it.1.name)), TITLED_MAX);
+                let names = all_of(same.iter().map(|it| &it.1.name).unique(), TITLED_MAX);
                 card.then(&same[0].0.clone().introduced(&format!("For {names}:")))
             }),
         };
@@ -262,7 +261,7 @@ impl<'a> Topic<'a> {
     fn places(&self) -> Card {
         let all = |of: fn(&Entry) -> &[Place]| {
             let places = self.entries.iter().flat_map(|entry| of(entry));
-            Vec::from_iter(grouped(places, |it| it.to_string()).iter().map(|it| it[0].clone()))
+            places.unique_by(|place| place.to_string()).cloned().collect_vec()
         };
         let changed_by = all(|entry| &entry.changed_by);
         if self.objects() == 1 {
@@ -336,7 +335,7 @@ impl<'a> Topic<'a> {
             let same = Self { entries: same.copied().collect() };
             let own = same.entries.iter().filter(|entry| entry.object == example.object);
             let lines = united(own.map(|entry| entry.outline(call).only(&words)));
-            let names = all_of(distinct(same.entries.iter().map(|it| &it.name)), TITLED_MAX);
+            let names = all_of(same.entries.iter().map(|it| &it.name).unique(), TITLED_MAX);
             card.then(&match same.objects() {
                 _ if self.entries.iter().all(|entry| entry.name == first.name) => lines,
                 covered if covered == objects && (objects > 1 || ways.len() == 1) => lines,

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use super::card::{Card, Depth};
 use super::entry::Entry;
 use super::headline::MissingInput;
@@ -41,7 +43,7 @@ impl Troubles<'_> {
         let unread = self.unread.map(MissingInput::sentences).unwrap_or_default();
         let unread = String::from_iter(unread.iter().map(|it| screen.headline(it)));
         let leaderless = self.without_primary.iter().flat_map(|it| &it.gist.databases);
-        let leaderless = all_of(grouped(leaderless, |it| *it).iter().map(|it| it[0]), NAMED_MAX);
+        let leaderless = all_of(leaderless.unique(), NAMED_MAX);
         let leaderless = match leaderless.is_empty() || self.pods.is_empty() {
             true => String::new(),
             false => screen.alarm(&format!("{leaderless} may be unable to take writes.")),

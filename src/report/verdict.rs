@@ -1,5 +1,7 @@
 //! The first sentences of a simulation: what would happen with each strategy, and how sure that is.
 
+use itertools::Itertools;
+
 use super::contrast::{Bars, Reading, clause, is_noise, is_tie, lead};
 use super::figures::{EXPOSED, Series, Unit};
 use crate::model::{all_of, counted};
@@ -65,7 +67,7 @@ pub(super) fn of_placement(all: &[Series], failure: Option<&str>) -> Option<Stri
         let pending = |count: &str| format!("but {count} of the pods would stay Pending");
         sentences.push(clause(&counts(all, "pending"), pending, str::to_owned));
     }
-    Some(Vec::from_iter(sentences.iter().map(|it| sentence(it))).join(" "))
+    Some(sentences.iter().map(|it| sentence(it)).join(" "))
 }
 
 /// A count, or its range, so that a bad seed is not hidden.

@@ -1,5 +1,7 @@
 //! What is missing for the proof that a member may move without a person.
 
+use itertools::Itertools;
+
 use super::admission::{Doubt, of_successor};
 use super::conditions::{database_of, has_unknown_copies};
 use crate::groups::{Applies, InitialPrimary, Primary, Restart, Rule, SENTINELS};
@@ -82,7 +84,7 @@ impl Restriction {
 
     /// Several restrictions as one clause.
     pub(crate) fn clause(all: &[Self]) -> String {
-        all.iter().map(Self::to_string).collect::<Vec<_>>().join("; ")
+        all.iter().map(Self::to_string).join("; ")
     }
 }
 

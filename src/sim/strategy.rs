@@ -1,5 +1,6 @@
 //! What `--compare` names: the one list of built-in strategies, and configurations of the user.
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use crate::api::DEFAULT_SCHEDULER;
@@ -142,8 +143,8 @@ impl Contest {
     pub(crate) fn names(self) -> String {
         let others =
             self.strategies().filter(|it| !matches!(it, Strategy::Database | Strategy::Parity));
-        let names = ["quorate", "kube-scheduler"].into_iter().chain(others.map(Strategy::name));
-        Vec::from_iter(names).join(", ")
+        let mut names = ["quorate", "kube-scheduler"].into_iter().chain(others.map(Strategy::name));
+        names.join(", ")
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use itertools::Itertools;
 use serde::{Serialize, Serializer};
 
 use super::text::{printable, quote};
@@ -289,7 +290,7 @@ impl fmt::Display for Command {
         }
         let mut words = self.connected_words();
         words.insert(0, self.program);
-        let mut line = words.into_iter().map(quote).collect::<Vec<_>>().join(" ");
+        let mut line = words.into_iter().map(quote).join(" ");
 
         if let Some(stdin) = &self.stdin {
             // The `echo` of some shells interprets backslashes.

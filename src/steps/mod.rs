@@ -9,6 +9,7 @@ mod text;
 
 use std::time::Duration;
 
+use itertools::Itertools;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -261,5 +262,5 @@ pub(crate) fn lines(steps: &[Step]) -> Vec<String> {
 
 /// All steps in one sentence.
 pub(crate) fn summary(steps: &[Step]) -> String {
-    steps.iter().map(|step| step.text.as_str()).collect::<Vec<_>>().join("; then ")
+    steps.iter().map(|step| step.text.as_str()).join("; then ")
 }

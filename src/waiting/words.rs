@@ -2,6 +2,8 @@
 
 use std::slice::from_ref;
 
+use itertools::Itertools;
+
 use super::{Obstacle, Room, Wait};
 use crate::groups::Source;
 use crate::model::{Str, Taint, any_of, counted};
@@ -39,7 +41,7 @@ impl Room {
             .then(|| format!("a node in place of {}", any_of(&self.lost_hosts, NAMED_MAX)));
         let host = successor.or_else(|| self.new_host.then(|| "a new node of its own".to_owned()));
         let other = self.other_zone.then(|| "a node in another zone".to_owned());
-        nodes.chain(zones).chain(other).chain(host).collect::<Vec<_>>().join(", or for ")
+        nodes.chain(zones).chain(other).chain(host).join(", or for ")
     }
 }
 

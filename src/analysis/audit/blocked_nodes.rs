@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use itertools::Itertools;
+
 use super::kinds::FindingKind;
-use super::manifests::distinct;
 use super::pinned::is_pinned;
 use super::remedies::Remedies;
 use super::report::{Finding, Remedy, Severity};
@@ -357,8 +358,10 @@ pub(super) fn findings(
             if others.is_empty() { because.clone() } else { first.obstacle.reason(budgets, None) };
         let group = first.pods.iter().find_map(|pod| by_pod.own(&pod.uid).next());
         let pods = || first.pods.iter().map(|pod| &**pod);
-        let changed_by =
-            distinct(pods().flat_map(|pod| changed_by(remedies.snapshot, budgets, pod)));
+        let changed_by = pods()
+            .flat_map(|pod| changed_by(remedies.snapshot, budgets, pod))
+            .unique()
+            .collect_vec();
         let doubt = "a patch, a variable or another file may change that";
         let doubt = if changed_by.is_empty() { "" } else { doubt };
         let finding = Finding::about_cluster(Severity::Medium, FindingKind::DrainBlocked);

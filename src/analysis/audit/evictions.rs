@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use itertools::Itertools;
+
 use super::findings::Findings;
 use super::kinds::FindingKind;
-use super::manifests::distinct;
 use super::remedies::Remedies;
 use super::report::{Finding, Severity};
 use super::{labels, words};
@@ -108,8 +109,11 @@ pub(super) fn add_findings(
         }
     }
     if !bare.is_empty() {
-        let places =
-            distinct(bare.iter().flat_map(|group| findings.remedies().places(group, None)));
+        let places = bare
+            .iter()
+            .flat_map(|group| findings.remedies().places(group, None))
+            .unique()
+            .collect_vec();
         findings.add(Finding { places, ..without_budget(&bare) });
     }
 

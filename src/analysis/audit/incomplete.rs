@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use itertools::Itertools;
+
 use super::kinds::FindingKind;
-use super::manifests::distinct;
 use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::explain::describe_asker;
@@ -185,7 +186,7 @@ pub(super) fn of_manifests(view: &View<'_>) -> impl Iterator<Item = Finding> {
         let names = all_of(charts.iter().map(|(name, _)| name), CHARTS_NAMED_MAX);
         let title = format!("{names} {} not read", if charts.len() == 1 { "was" } else { "were" });
         let cause = "Quorate renders no charts or applications, and fetches no URLs";
-        let places = distinct(charts.iter().flat_map(|(_, places)| *places).cloned());
+        let places = charts.iter().flat_map(|(_, places)| *places).cloned().unique().collect_vec();
         let words = [&counted(charts.len(), "source"), &*title, cause, &render(gaps)];
         let all = all_of(charts.iter().map(|(name, _)| name), usize::MAX);
         of_input(Severity::Medium, words, places).with_subject(all)

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use super::kinds::FindingKind;
 use super::remedies::Remedies;
 use super::report::Finding;
@@ -28,7 +30,7 @@ impl Remedies<'_> {
             if let Some(group) = finding.group.as_ref().and_then(|name| groups.get(name)) {
                 let own = std::mem::take(&mut finding.places);
                 let all = self.places(group, finding.remedy.resource.as_deref());
-                finding.places = distinct(own.into_iter().chain(all));
+                finding.places = own.into_iter().chain(all).unique().collect_vec();
                 // A blocked drain has its own, which leaves out copies that all block.
                 if finding.kind != FindingKind::DrainBlocked {
                     let mut causes = std::mem::take(&mut finding.changed_by);
@@ -42,7 +44,7 @@ impl Remedies<'_> {
                         let of_group = budgets.get(&group.key.to_string()).into_iter().flatten();
                         causes.extend(of_group.cloned());
                     }
-                    finding.changed_by = distinct(causes.into_iter());
+                    finding.changed_by = causes.into_iter().unique().collect_vec();
                 }
             }
             if self.snapshot.has_example_nodes() {
@@ -86,13 +88,13 @@ impl Remedies<'_> {
         let budgets =
             budgets.flat_map(|it| gaps.places_of("PodDisruptionBudget", &it.namespace, &it.name));
         let owners = pods.flat_map(|pod| self.places_of(&pod.key.namespace, self.owners(pod)));
-        distinct(budgets.cloned().chain(owners))
+        budgets.cloned().chain(owners).unique().collect_vec()
     }
 
     fn places_of(&self, namespace: &str, objects: Vec<[String; 2]>) -> Vec<Place> {
         let gaps = &self.snapshot.gaps;
         let all = objects.iter().flat_map(|[kind, name]| gaps.places_of(kind, namespace, name));
-        distinct(all.cloned())
+        all.cloned().unique().collect_vec()
     }
 
     /// The kinds and names of the owners of a pod.
@@ -102,9 +104,4 @@ impl Remedies<'_> {
         let all = owners.chain(pod.deployment().map(|name| ["Deployment", name]));
         all.map(|object| object.map(str::to_owned)).collect()
     }
-}
-
-pub(super) fn distinct(places: impl Iterator<Item = Place>) -> Vec<Place> {
-    let mut seen = BTreeSet::new();
-    places.filter(|place| seen.insert(place.clone())).collect()
 }

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use super::objects::Target;
 use super::report::Remedy;
 use super::words;
@@ -32,8 +34,8 @@ pub(super) fn keep_apart(
         }
     }
     let word = words::level(&level.key);
-    let places = racks.iter().map(|(rack, names)| format!("{rack} on {}", words::names(names)));
-    let places = places.collect::<Vec<_>>().join("; ");
+    let mut places = racks.iter().map(|(rack, names)| format!("{rack} on {}", words::names(names)));
+    let places = places.join("; ");
     let mut text = format!(
         "give each rack {word}s of its own with {field} in the {target}. Its members are \
          then placed like this: {places}"

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
 use serde::Serialize;
 
 use super::basis::Basis;
@@ -399,8 +400,8 @@ impl Finding {
 
     pub(super) fn saying(self, title: &str, cause: &str, impact: &str) -> Self {
         let [first, cause, impact] = [title, cause, impact].map(sentence);
-        let all = [&*first, &cause, &impact].into_iter().filter(|part| !part.is_empty());
-        Self { text: Vec::from_iter(all).join(" "), title: title.to_owned(), cause, impact, ..self }
+        let text = [&first, &cause, &impact].into_iter().filter(|part| !part.is_empty()).join(" ");
+        Self { text, title: title.to_owned(), cause, impact, ..self }
     }
 }
 

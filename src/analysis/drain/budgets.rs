@@ -1,5 +1,6 @@
 //! PodDisruptionBudgets: which pods each covers, and how many of them it lets go.
 
+use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
 use crate::api::{self, PodDisruptionBudget};
@@ -76,8 +77,8 @@ impl<'a> BudgetIndex<'a> {
 
     /// Returns the budgets with these indexes as text: `namespace/a and namespace/b`.
     pub(crate) fn keys(&self, places: &[usize]) -> String {
-        let keys = places.iter().map(|place| self.get(*place).key().to_string());
-        keys.collect::<Vec<_>>().join(" and ")
+        let mut keys = places.iter().map(|place| self.get(*place).key().to_string());
+        keys.join(" and ")
     }
 
     /// Returns the message that pods cannot be evicted because several budgets select them.

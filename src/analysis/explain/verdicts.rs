@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::iter::once;
 
+use itertools::Itertools;
+
 use crate::framework::{CycleError, Framework, GANG_SCHEDULING, NOMINATED_PODS, Subject};
 use crate::model::{CORDONED, Str, Taint};
 use crate::plugins::eligibility::has_untolerated_taint;
@@ -54,7 +56,7 @@ pub(super) fn verdicts(
     }
     merge_cordons(&mut found, pod, view);
     if let Some((plugin, status)) = &prepared.rejected {
-        let names = || prepared.narrowed_by.iter().cloned().collect::<Vec<_>>().join(" ").into();
+        let names = || prepared.narrowed_by.iter().cloned().join(" ").into();
         let plugin = plugin.clone().unwrap_or_else(names);
         found.retain(|verdict| verdict.plugin != plugin);
         found.push(StageVerdict::of_all(plugin, status.message().into(), present));
@@ -69,7 +71,7 @@ pub(super) fn verdicts(
         outside.difference_with(&inside);
         found.iter().for_each(|verdict| outside.difference_with(&verdict.nodes));
         if !outside.is_empty() {
-            let names = prepared.narrowed_by.iter().cloned().collect::<Vec<_>>().join(" ");
+            let names = prepared.narrowed_by.iter().cloned().join(" ");
             let reason = format!("node(s) didn't satisfy plugin(s) [{names}]");
             found.push(StageVerdict::of_all(names.into(), reason.into(), &outside));
         }

@@ -7,6 +7,8 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use self::shards::{Layout, Place};
 use crate::api::Primaries;
 use crate::groups::GroupKey;
@@ -103,11 +105,10 @@ fn databases<'a>(
     domains: &FailureDomains,
     groups: impl Iterator<Item = &'a GroupStanding<'a>>,
 ) -> Vec<Seating<'a>> {
-    let mut seen = BTreeSet::new();
     let answered = groups.filter(|group| {
         group.pods.voters().any(|member| view.snapshot().groups().seat(&member.pod.key).is_some())
     });
-    let firsts = answered.filter(|group| seen.insert(group.key.database()));
+    let firsts = answered.unique_by(|group| group.key.database());
     let databases = firsts.filter_map(|group| {
         let members = exchangeable(view, domains, &group.key).ok()?.into_iter();
         let members = members.map(|(member, seat)| {

@@ -1,5 +1,6 @@
 //! What the node sets of ECK say about the copies of an index.
 
+use itertools::Itertools;
 use serde_json::{Map, Value, json};
 
 use super::fields::{ZONE, list, text};
@@ -33,8 +34,9 @@ pub(super) fn rule(Resource { meta, spec, reading, .. }: &mut Resource<'_>) -> D
 /// The node sets that have a value for an awareness attribute with `zone` in its name. That was the
 /// way before ECK had `zoneAwareness`.
 fn zone_values<'a>(sets: &[&'a Value]) -> Vec<(&'a Value, &'a Value)> {
-    let all = sets.iter().filter_map(|set| dotted(&set["config"], AWARENESS).map(Value::to_string));
-    let all = all.collect::<Vec<_>>().join(",");
+    let mut all =
+        sets.iter().filter_map(|set| dotted(&set["config"], AWARENESS).map(Value::to_string));
+    let all = all.join(",");
     let mut names = all.split(['[', ']', '"', ',', ' ']);
     let Some(name) = names.find(|name| name.contains("zone")) else { return Vec::new() };
     let setting = format!("node.attr.{name}");

@@ -1,5 +1,7 @@
 //! The requirements of a primary and its replicas, which several engines share.
 
+use itertools::Itertools;
+
 use crate::groups::Rule;
 use crate::groups::need::Need;
 use crate::groups::terms::{Counting, Fact};
@@ -43,9 +45,9 @@ pub(super) fn any_can_take_over(replicas: &[Replica<'_>]) -> Result<(), String> 
         return Ok(());
     }
     let causes = replicas.iter().take(NAMED_MAX);
-    let causes = causes
+    let mut causes = causes
         .filter_map(|Replica { pod, obstacle }| Some(format!("{pod} {}", obstacle.as_ref()?)));
-    Err(format!("no replica can take over: {}", causes.collect::<Vec<_>>().join("; ")))
+    Err(format!("no replica can take over: {}", causes.join("; ")))
 }
 
 /// Returns the requirement that a primary and `count` replicas stay up. `size` is the number of

@@ -4,6 +4,7 @@
 use std::io::{self, IsTerminal};
 use std::process::Command;
 
+use itertools::Itertools;
 use jiff::Timestamp;
 use kube::config::{ExecConfig, ExecInteractiveMode};
 use serde::Deserialize;
@@ -44,7 +45,7 @@ pub(super) fn run(plugin: &ExecConfig) -> Result<Credential, String> {
     let ended = subprocess::run(command(program, plugin, is_interactive), streams, || true);
     let ended = ended.map_err(|error| {
         let hint = plugin.install_hint.as_deref().unwrap_or("Install it, or add it to PATH");
-        let hint = hint.split_whitespace().collect::<Vec<_>>().join(" ");
+        let hint = hint.split_whitespace().join(" ");
         failed(&format!("cannot start: {error}. {hint}"))
     })?;
     let Ended { status, output, .. } = ended.ok_or_else(|| failed("was stopped"))?;

@@ -4,6 +4,7 @@ use std::env;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use itertools::Itertools;
 use kube::Config;
 use kube::config::{Kubeconfig, KubeconfigError};
 
@@ -146,5 +147,5 @@ fn invalid(files: &[PathBuf], error: &KubeconfigError) -> ConnectError {
 }
 
 fn joined(files: &[PathBuf]) -> String {
-    files.iter().map(|file| file.display().to_string()).collect::<Vec<_>>().join(":")
+    files.iter().map(|file| file.display().to_string()).join(":")
 }

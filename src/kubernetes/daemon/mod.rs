@@ -37,6 +37,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use futures::FutureExt;
+use itertools::Itertools;
 use kube::Client;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
@@ -292,8 +293,8 @@ impl ElectionHandle {
         let place = LeaseName {
             namespace: candidacy.namespace,
             name: candidacy.name,
-            scheduler_names: Vec::from_iter(scheduler.profile_names()).join(","),
-            unprotected: Vec::from_iter(scheduler.profile_names().filter(is_unprotected)).join(","),
+            scheduler_names: scheduler.profile_names().join(","),
+            unprotected: scheduler.profile_names().filter(is_unprotected).join(","),
         };
         let own = candidacy.own_namespace.map(|namespace| LeaseName { namespace, ..place.clone() });
         let lease = own.as_ref().unwrap_or(&place).to_string();

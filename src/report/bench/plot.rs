@@ -1,5 +1,6 @@
 //! The plot of a benchmark: the bad databases of each strategy against the load.
 
+use itertools::Itertools;
 use serde::Serialize;
 
 use crate::sim::bench::{BenchRun, ClusterResults, PPM_PER_PERCENT};
@@ -52,10 +53,10 @@ impl<'a> Plot<'a> {
 
         let step = WIDTH / (end - start) as f64;
         let lines = strategies.iter().zip(&means).map(|(name, means)| {
-            let points = means.iter().enumerate().map(|(index, mean)| {
+            let mut points = means.iter().enumerate().map(|(index, mean)| {
                 format!("{:.1},{:.1}", step * index as f64, HEIGHT * (1.0 - mean / top))
             });
-            Line { name, points: points.collect::<Vec<_>>().join(" ") }
+            Line { name, points: points.join(" ") }
         });
         let ticks = (start..=end).step_by(if end - start > 50 { 20 } else { 10 });
         Self {

@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use serde::Serialize;
 
 use super::share;
@@ -65,12 +66,12 @@ impl SituationResults {
             };
             rivals.entry(verb).or_default().push(&other.strategy);
         }
-        let parts = rivals
+        let mut parts = rivals
             .into_iter()
             .map(|(verb, names)| format!("{verb} {}", all_of(names, others.len())));
         let result = match others {
             [] => format!("has {ours}"),
-            _ => parts.collect::<Vec<_>>().join(", and "),
+            _ => parts.join(", and "),
         };
         Some(format!("For {}, {} {result}.", self.title, first.strategy))
     }

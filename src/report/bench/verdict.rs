@@ -3,6 +3,8 @@
 
 use std::cmp::Ordering;
 
+use itertools::Itertools;
+
 use super::situations::SituationResults;
 use super::{BAD, BenchReport, SAFE, SAFE_AT_END, series, share};
 use crate::model::all_of;
@@ -13,8 +15,8 @@ use crate::sim::bench::ClusterResults;
 impl BenchReport {
     pub(crate) fn verdict(&self) -> String {
         let situations = self.situations.iter().filter_map(SituationResults::sentence);
-        let all = [self.headline()].into_iter().chain(situations).chain([self.capacity()]);
-        Vec::from_iter(all).join(" ")
+        let mut all = [self.headline()].into_iter().chain(situations).chain([self.capacity()]);
+        all.join(" ")
     }
 
     /// The share of each strategy. One that the seeds cannot tell from the first gets its phrase.
@@ -56,7 +58,7 @@ impl BenchReport {
             });
             let mut counts = grouped(counts.filter(|(_, count)| *count > 0), |(_, count)| *count);
             counts.sort_by_key(|same| std::cmp::Reverse(same[0].1));
-            let phrases = counts.iter().enumerate().map(|(place, same)| {
+            let mut phrases = counts.iter().enumerate().map(|(place, same)| {
                 let of = if place == 0 { format!(" of {all} situations") } else { String::new() };
                 format!(
                     "than {} in {}{of}",
@@ -64,7 +66,7 @@ impl BenchReport {
                     same[0].1
                 )
             });
-            Some(Vec::from_iter(phrases).join(", and ")).filter(|text| !text.is_empty())
+            Some(phrases.join(", and ")).filter(|text| !text.is_empty())
         };
         let result = match [Ordering::Less, Ordering::Greater].map(than) {
             _ if rivals.is_empty() => "has these shares of unsafe or Pending databases".to_owned(),

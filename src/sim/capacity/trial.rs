@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use itertools::Itertools;
 use serde::Serialize;
 
 use super::Planner;
@@ -239,7 +240,7 @@ fn refusal(world: &SimulatedCluster, pod: &api::Pod) -> String {
     let failure = claims.find_map(|claim| world.api.storage.failure(&key(&claim.claim_name)));
     failure.unwrap_or_else(|| {
         let reasons = world.scheduler.refusals(&pod.metadata.uid).iter();
-        reasons.map(|it| &*it.reason).collect::<Vec<_>>().join("; ")
+        reasons.map(|it| &*it.reason).join("; ")
     })
 }
 

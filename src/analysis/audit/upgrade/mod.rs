@@ -12,13 +12,13 @@ mod rollout;
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::SliceRandom;
 
 use self::moving::Rollout;
 pub(crate) use self::report::{Ending, Kind, Obstacle, UpgradeReport};
-use super::manifests::distinct;
 use super::remedies::Remedies;
 use super::what_if::nodes_named;
 use super::{AuditQuestion, LossError};
@@ -120,7 +120,7 @@ impl Upgrade<'_> {
             let rendering = report.now.renderings.get(&obstacle.object);
             let own = rendering.into_iter().flat_map(|(files, _)| files);
             let of_budgets = budgets.get(&obstacle.object).into_iter().flatten();
-            obstacle.changed_by = distinct(own.chain(of_budgets).cloned());
+            obstacle.changed_by = own.chain(of_budgets).cloned().unique().collect_vec();
             if obstacle.kind == Kind::MayStop
                 && let Some((_, step)) = rendering
             {

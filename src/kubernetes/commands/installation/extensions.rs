@@ -1,6 +1,7 @@
 //! The objects that point the API server at the extensions of Quorate.
 
 use http::Method;
+use itertools::Itertools;
 use jiff::Timestamp;
 use kube::Client;
 use serde_json::{Value, json};
@@ -125,7 +126,7 @@ fn label_selector(selector: &Value) -> String {
             operator => format!("{key} {} ({})", operator.to_lowercase(), values.join(",")),
         }
     });
-    labels.chain(expressions).collect::<Vec<_>>().join(",")
+    labels.chain(expressions).join(",")
 }
 
 impl Registration {

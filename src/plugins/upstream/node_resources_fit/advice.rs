@@ -1,5 +1,6 @@
 //! Advises which resources to free on which node, or which node to add.
 
+use itertools::Itertools;
 use serde_json::json;
 
 use super::NodeResourcesFit;
@@ -159,11 +160,11 @@ impl Shortages<'_> {
     }
 
     fn text(&self, node: NodeIndex) -> String {
-        let texts = self.missing(node).map(|(demand, missing)| match demand.resource {
+        let mut texts = self.missing(node).map(|(demand, missing)| match demand.resource {
             Some(name) => format!("{} {name}", amount(name, missing)),
             None => format!("1 of the {} pods", demand.offer(node)),
         });
-        texts.collect::<Vec<_>>().join(" and ")
+        texts.join(" and ")
     }
 
     /// The demands that the node does not meet, and by how much.

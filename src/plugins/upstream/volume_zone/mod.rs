@@ -6,6 +6,8 @@ mod tests;
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
+
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, ReadyFilter,
@@ -99,7 +101,7 @@ impl SetPlugin for VolumeZone {
                     format!("{}={}", zones.new_key, values.join(" or "))
                 });
                 let labels: BTreeSet<String> = labels.collect();
-                let labels = labels.into_iter().collect::<Vec<_>>().join(" and ");
+                let labels = labels.into_iter().join(" and ");
                 let all = blocked.view.nodes().present().clone();
                 let there = reaching_claims_of(blocked.pod, all, blocked.view);
                 let has = that_has_unlike(blocked.pod, blocked.view, &there);

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use itertools::Itertools;
 use rand::seq::IndexedRandom;
 
 use super::super::World;
@@ -152,8 +153,8 @@ impl World<'_> {
             let reasons: Vec<&str> = pools.keys().map(Str::as_str).collect();
             format!("Failed to schedule pod, {}", reasons.join("; "))
         } else {
-            let reasons = pools.iter().map(|(reason, count)| format!("{count} {reason}"));
-            format!("pod didn't trigger scale-up: {}", Vec::from_iter(reasons).join(", "))
+            let mut reasons = pools.iter().map(|(reason, count)| format!("{count} {reason}"));
+            format!("pod didn't trigger scale-up: {}", reasons.join(", "))
         };
         self.autoscaler.events.insert(pod.uid.clone(), PodEvent::Refusal(text.into()));
     }
