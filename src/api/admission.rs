@@ -1,23 +1,17 @@
 //! The objects by which the API server refuses new pods: ResourceQuotas, LimitRanges, and the
 //! labels of Pod Security.
-//!
-//! [`Kind`](super::Kind) is public and cannot get another variant, so the daemon receives quotas
-//! and LimitRanges in the form of custom resources.
 
 use serde::{Deserialize, Deserializer, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
+use super::custom::identity;
+use super::decode::from_json;
 use super::managed_fields::ManagedMeta;
-use super::{CustomResource, ObjectMeta, ResourceList, amounts, from_value};
+use super::{Kind, ObjectMeta, ResourceList, amounts};
 use crate::model::{Str, null_as_default};
 
-/// The kinds of rules, each with its plural.
-pub(crate) const KINDS: [[&str; 2]; 2] =
-    [["ResourceQuota", "resourcequotas"], ["LimitRange", "limitranges"]];
-/// The kind of a custom resource that carries a rule.
-pub(super) const CARRIER: &str = "AdmissionRule";
-/// The kind of a custom resource that exists while the daemon cannot list some rules.
-pub(crate) const UNREAD: &str = "UnreadRules";
+/// The kinds of an [`AdmissionRule`]. Commands read them too.
+pub(crate) const KINDS: [Kind; 2] = [Kind::ResourceQuota, Kind::LimitRange];
 
 /// The label of a namespace with the level that Pod Security enforces.
 pub(crate) const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
@@ -29,13 +23,16 @@ pub(crate) const DEFAULTED: &str = "kubernetes.io/limit-ranger";
 /// A ResourceQuota or a LimitRange. They share a type, because the items of a list name no kind.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct AdmissionRule {
+pub struct AdmissionRule {
     #[serde(deserialize_with = "null_as_default")]
     pub metadata: ObjectMeta,
     #[serde(deserialize_with = "null_as_default")]
-    pub spec: RuleSpec,
+    pub(crate) spec: RuleSpec,
     #[serde(deserialize_with = "null_as_default")]
-    pub status: QuotaStatus,
+    pub(crate) status: QuotaStatus,
+    /// Set if a watch has shown the kind. The fields of an empty rule do not.
+    #[serde(skip)]
+    pub(crate) watched_as: Option<Kind>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -94,35 +91,28 @@ pub(crate) struct Limit {
 }
 
 impl AdmissionRule {
+    /// Decodes an object of a watch, without the labels and annotations that nobody reads.
+    pub(super) fn read(text: &str) -> serde_json::Result<Self> {
+        let rule: Self = from_json(text)?;
+        Ok(Self { metadata: identity(rule.metadata), ..rule })
+    }
+
     pub(crate) fn is_kind(kind: &str) -> bool {
-        KINDS.iter().any(|[name, _]| *name == kind)
+        KINDS.iter().any(|own| own.name() == kind)
     }
 
     pub(crate) fn is_plural(plural: &str) -> bool {
-        KINDS.iter().any(|[_, name]| *name == plural)
+        KINDS.iter().any(|own| own.plural() == plural)
     }
 
-    pub(crate) fn kind(&self) -> &'static str {
-        KINDS[usize::from(!self.spec.limits.is_empty())][0]
+    pub(crate) fn kind(&self) -> Kind {
+        let shown =
+            if self.spec.limits.is_empty() { Kind::ResourceQuota } else { Kind::LimitRange };
+        self.watched_as.unwrap_or(shown)
     }
 
     pub(crate) fn is_empty(&self) -> bool {
         self.spec.hard.is_empty() && self.spec.limits.is_empty()
-    }
-
-    /// The spec of the custom resource for an object of the core group. None if it is no rule.
-    pub(super) fn carried(kind: &str, spec: &Value, status: &Value) -> Option<Value> {
-        let is_item = kind.is_empty() && (spec["hard"].is_object() || spec["limits"].is_array());
-        match kind {
-            CARRIER => Some(spec.clone()),
-            _ => (is_item || Self::is_kind(kind)).then(|| json!({"spec": spec, "status": status})),
-        }
-    }
-
-    pub(crate) fn of(carrier: &CustomResource) -> Option<Self> {
-        let is_carrier = carrier.group.is_empty() && carrier.kind == CARRIER;
-        let rule = is_carrier.then(|| from_value(&carrier.spec).ok())??;
-        Some(Self { metadata: carrier.metadata.clone(), ..rule })
     }
 }
 

@@ -6,13 +6,11 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::admission::{AdmissionRule, CARRIER};
 use super::autoscaler::{NODE_CLAIM, STATUS_KIND, STATUS_NAME, Scaling, kept_node_claim};
 use super::decode::{from_json, to_value};
 use super::gitops::GitOps;
 use super::meta::{Object, ObjectMeta, is_custom};
 use super::node_pool::{CLUSTER_API, kept_spec};
-use super::validators::{self, DatedMeta, Validator};
 use super::{coordinators, operators, secrets};
 use crate::model::{Str, null_as_default};
 
@@ -57,36 +55,20 @@ struct WholeResource {
     group: Str,
     kind: Str,
     #[serde(deserialize_with = "null_as_default")]
-    metadata: DatedMeta,
+    metadata: ObjectMeta,
     spec: Value,
     status: Value,
     /// Of a ConfigMap.
     data: Value,
-    /// Of a ValidatingWebhookConfiguration.
-    webhooks: Value,
 }
 
 impl From<WholeResource> for CustomResource {
     fn from(whole: WholeResource) -> Self {
-        let WholeResource { group, kind, metadata, mut spec, status, data, webhooks } = whole;
-        let validator = Validator::read(&group, &metadata, &spec, &webhooks);
-        let metadata = metadata.metadata;
-        // A recording has the carrier itself.
-        if validator.is_some() || (group.is_empty() && kind == validators::CARRIER) {
-            let spec = validator.and_then(|validator| to_value(&validator).ok()).unwrap_or(spec);
-            let kind = validators::CARRIER.into();
-            return Self { group: Str::default(), kind, metadata: identity(metadata), spec };
-        }
+        let WholeResource { group, kind, metadata, mut spec, status, data } = whole;
         if let Some(scaling) = Scaling::of_status(&metadata, &data) {
             let [group, kind] = STATUS_KIND.map(Str::from);
             let spec = to_value(&scaling).unwrap_or_default();
             return Self { group, kind, metadata: identity(metadata), spec };
-        }
-        if matches!(&*group, "" | "v1")
-            && let Some(spec) = AdmissionRule::carried(&kind, &spec, &status)
-        {
-            let metadata = identity(metadata);
-            return Self { group: Str::default(), kind: CARRIER.into(), metadata, spec };
         }
         if group == NODE_CLAIM[0] && kind == NODE_CLAIM[1] {
             let spec = kept_node_claim(&spec, &status);
@@ -295,7 +277,8 @@ pub(crate) fn is_pause_annotation(key: &str) -> bool {
     PAUSE_ANNOTATIONS.iter().any(|(known, _)| *known == key)
 }
 
-fn identity(mut full: ObjectMeta) -> ObjectMeta {
+/// Drops the labels and annotations that nobody reads.
+pub(super) fn identity(mut full: ObjectMeta) -> ObjectMeta {
     full.annotations
         .retain(|key, _| key == ACCEPT || is_pause_annotation(key) || GitOps::reads(key));
     let labels = full

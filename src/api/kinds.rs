@@ -6,7 +6,9 @@ use std::fmt;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
+use super::admission::AdmissionRule;
 use super::decode::from_json;
+use super::validators::Validator;
 use super::{
     Change, ClusterPlacementPolicy, CsiDriver, CsiNode, CsiStorageCapacity, CustomResource,
     DaemonSet, Deployment, Event, Job, Move, Namespace, Node, Object, ObjectMeta, PersistentVolume,
@@ -18,6 +20,9 @@ use crate::model::{PodKey, Str};
 /// Passes the table to a macro. The daemon watches `watched` kinds. Commands that read a cluster
 /// also list the `listed` kinds. The `filed` kinds are read only from files, because in a cluster,
 /// controllers have already created their pods. If they cannot, events show why.
+///
+/// The `@admission` kinds decide whether the API server accepts a new pod. The daemon watches them
+/// for repair, and works without them. Several share a type, which each row names.
 ///
 /// Pods are the last watched kind, so that their nodes are known when a cluster is read in this
 /// order.
@@ -66,6 +71,19 @@ macro_rules! with_kinds {
                 Job: jobs, "Job", "batch", "v1", "jobs", true;
                 Event: events, "Event", "", "v1", "events", true;
             }
+            @admission {
+                ResourceQuota: AdmissionRule, "ResourceQuota", "", "v1", "resourcequotas", true;
+                LimitRange: AdmissionRule, "LimitRange", "", "v1", "limitranges", true;
+                ValidatingAdmissionPolicy: Validator,
+                    "ValidatingAdmissionPolicy", "admissionregistration.k8s.io", "v1",
+                    "validatingadmissionpolicies", false;
+                ValidatingAdmissionPolicyBinding: Validator,
+                    "ValidatingAdmissionPolicyBinding", "admissionregistration.k8s.io", "v1",
+                    "validatingadmissionpolicybindings", false;
+                ValidatingWebhookConfiguration: Validator,
+                    "ValidatingWebhookConfiguration", "admissionregistration.k8s.io", "v1",
+                    "validatingwebhookconfigurations", false;
+            }
         }
     };
 }
@@ -79,6 +97,8 @@ const OWN_GROUP: &str = "quorate.dev";
 pub enum Need {
     /// The daemon, which watches them.
     Watched,
+    /// Repair, for which the daemon watches them.
+    Admission,
     /// Commands that read a cluster, such as an audit.
     Listed,
     /// Commands that read files.
@@ -106,25 +126,34 @@ macro_rules! define {
         watched { $($watched:ident: $watched_list:ident, $($watched_row:expr),+;)+ }
         listed { $($listed:ident: $listed_list:ident, $($listed_row:expr),+;)+ }
         filed { $($filed:ident: $filed_list:ident, $($filed_row:expr),+;)+ }
+        @admission { $($admission:ident: $admission_type:ident, $($admission_row:expr),+;)+ }
     ) => {
         /// A kind of object that Quorate reads.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Kind {
             $($watched,)+
+            $($admission,)+
             $($listed,)+
             $($filed,)+
         }
 
         impl Kind {
-            /// All kinds that the daemon watches.
+            /// The kinds that the daemon always watches, and needs before it schedules.
             pub const WATCHED: &[Self] = &[$(Self::$watched),+];
-            /// All kinds.
-            pub const ALL: &[Self] =
+            /// The kinds that the daemon also watches if repair is on.
+            pub const ADMISSION: &[Self] = &[$(Self::$admission),+];
+            /// The kinds that have a list of their own in [`Objects`](super::Objects).
+            pub const WITH_LIST: &[Self] =
                 &[$(Self::$watched,)+ $(Self::$listed,)+ $(Self::$filed,)+];
+            /// All kinds.
+            pub const ALL: &[Self] = &[
+                $(Self::$watched,)+ $(Self::$admission,)+ $(Self::$listed,)+ $(Self::$filed,)+
+            ];
 
             const fn row(self) -> KindNames {
                 match self {
                     $(Self::$watched => row(($($watched_row),+), Need::Watched),)+
+                    $(Self::$admission => row(($($admission_row),+), Need::Admission),)+
                     $(Self::$listed => row(($($listed_row),+), Need::Listed),)+
                     $(Self::$filed => row(($($filed_row),+), Need::Filed),)+
                 }
@@ -135,6 +164,7 @@ macro_rules! define {
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
         pub enum ObjectChange {
             $($watched(Change<$watched>),)+
+            $($admission(Change<$admission_type>),)+
             /// A custom resource that may declare the size of a database.
             CustomResource(Change<CustomResource>),
         }
@@ -144,6 +174,7 @@ macro_rules! define {
             pub fn kind(&self) -> Option<Kind> {
                 match self {
                     $(Self::$watched(_) => Some(Kind::$watched),)+
+                    $(Self::$admission(_) => Some(Kind::$admission),)+
                     Self::CustomResource(_) => None,
                 }
             }
@@ -152,6 +183,7 @@ macro_rules! define {
             pub fn key(&self) -> PodKey {
                 match self {
                     $(Self::$watched(change) => change.key(),)+
+                    $(Self::$admission(change) => change.key(),)+
                     Self::CustomResource(change) => change.key(),
                 }
             }
@@ -160,6 +192,7 @@ macro_rules! define {
             pub fn meta(&self) -> Option<&ObjectMeta> {
                 match self {
                     $(Self::$watched(change) => change.meta(),)+
+                    $(Self::$admission(change) => change.meta(),)+
                     Self::CustomResource(change) => change.meta(),
                 }
             }
@@ -168,6 +201,7 @@ macro_rules! define {
             pub fn uid(&self) -> &Str {
                 match self {
                     $(Self::$watched(change) => change.uid(),)+
+                    $(Self::$admission(change) => change.uid(),)+
                     Self::CustomResource(change) => change.uid(),
                 }
             }
@@ -176,6 +210,7 @@ macro_rules! define {
             pub fn deletion(kind: Option<Kind>, key: PodKey, uid: Str) -> Self {
                 match kind {
                     $(Some(Kind::$watched) => Self::$watched(Change::Delete { key, uid }),)+
+                    $(Some(Kind::$admission) => Self::$admission(Change::Delete { key, uid }),)+
                     _ => Self::CustomResource(Change::Delete { key, uid }),
                 }
             }
@@ -184,6 +219,9 @@ macro_rules! define {
             pub fn from_json(kind: Option<Kind>, text: &str) -> serde_json::Result<Self> {
                 match kind {
                     $(Some(Kind::$watched) => upsert::<$watched>(text),)+
+                    $(Some(Kind::$admission) => {
+                        Ok(Self::$admission(Change::upsert($admission_type::read(text)?)))
+                    })+
                     _ => upsert::<CustomResource>(text),
                 }
             }
@@ -232,6 +270,8 @@ macro_rules! object {
 }
 
 with_kinds!(define);
+object!(AdmissionRule, "AdmissionRule", "", "", "", true);
+object!(Validator, "Validator", "", "", "", false);
 
 const fn row(
     (name, group, version, plural, is_namespaced): (
@@ -301,9 +341,9 @@ impl Kind {
     }
 
     /// Whether this kind belongs to a feature that is off by default, in Kubernetes or in Quorate.
-    /// Most clusters do not have it, and older roles do not allow to read it.
+    /// A cluster may not have it, and the roles may not allow to read it.
     pub fn is_gated(self) -> bool {
-        matches!(self, Self::PodGroup | Self::Move)
+        matches!(self, Self::PodGroup | Self::Move) || self.need() == Need::Admission
     }
 
     /// The path where the API server lists all objects of this kind.

@@ -7,49 +7,52 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::from_value;
+use super::custom::identity;
+use super::decode::from_json;
 use super::managed_fields::ManagedMeta;
-use crate::model::{LabelSelector, Labels, Str};
+use super::{ObjectMeta, from_value};
+use crate::model::{LabelSelector, Labels, Str, null_as_default};
 
-pub(crate) const GROUP: &str = "admissionregistration.k8s.io";
-/// The kinds, each with its plural.
-#[cfg(feature = "kubernetes")]
-pub(crate) const KINDS: [[&str; 2]; 3] = [
-    ["ValidatingAdmissionPolicy", "validatingadmissionpolicies"],
-    ["ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings"],
-    ["ValidatingWebhookConfiguration", "validatingwebhookconfigurations"],
-];
-/// The kind of a custom resource that carries a [`Validator`].
-pub(crate) const CARRIER: &str = "Validator";
-
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Validator {
-    pub role: ValidatorRole,
+/// What Quorate keeps of a webhook configuration, an admission policy or its binding.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Validator {
+    pub metadata: ObjectMeta,
+    pub(crate) role: ValidatorRole,
     since: Option<Timestamp>,
     /// It judges the new pods that one of these selects.
     scopes: Vec<Selectors>,
 }
 
 /// A policy works only together with a binding. Both have the name of the policy here.
-#[derive(Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum ValidatorRole {
     Webhooks,
     Policy(Str),
     Binding(Str),
 }
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Selectors {
     namespace_selector: Option<LabelSelector>,
     object_selector: Option<LabelSelector>,
 }
 
+/// The object as the API server has it. The address of a webhook can contain a token.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct WholeValidator {
+    #[serde(deserialize_with = "null_as_default")]
+    metadata: DatedMeta,
+    spec: Value,
+    webhooks: Value,
+}
+
 /// Metadata with the time of each writer's last change.
-pub(super) type DatedMeta = ManagedMeta<Writer>;
+type DatedMeta = ManagedMeta<Writer>;
 
 #[derive(Deserialize)]
-pub(super) struct Writer {
+struct Writer {
     time: Option<Str>,
     subresource: Option<Str>,
 }
@@ -62,17 +65,11 @@ impl DatedMeta {
 }
 
 impl Validator {
-    /// The items of a list name no kind, so their fields have to show it.
-    pub(super) fn read(
-        group: &str,
-        meta: &DatedMeta,
-        spec: &Value,
-        webhooks: &Value,
-    ) -> Option<Self> {
+    /// Decodes an object of a watch. Its fields show which of the three kinds it is.
+    pub(super) fn read(text: &str) -> serde_json::Result<Self> {
+        let WholeValidator { metadata: meta, spec, webhooks } = from_json(text)?;
         let constraints = &spec["matchConstraints"];
-        let (role, since, scopes) = if !matches!(group, "" | GROUP) {
-            return None;
-        } else if let Some(policy) = spec["policyName"].as_str() {
+        let (role, since, scopes) = if let Some(policy) = spec["policyName"].as_str() {
             let denies = items(&spec["validationActions"]).any(|action| action == "Deny");
             let scope = denies.then(|| &spec["matchResources"]);
             (ValidatorRole::Binding(policy.into()), meta.last_change(), Vec::from_iter(scope))
@@ -80,15 +77,18 @@ impl Validator {
             let scope = covers_new_pods(&constraints["resourceRules"]).then_some(constraints);
             let role = ValidatorRole::Policy(meta.metadata.name.clone());
             (role, meta.last_change(), Vec::from_iter(scope))
-        } else if webhooks.is_array() || group == GROUP {
-            // This object changes with each certificate, and not with what a webhook demands.
-            let scopes = items(webhooks).filter(|webhook| covers_new_pods(&webhook["rules"]));
-            (ValidatorRole::Webhooks, meta.metadata.creation_timestamp, scopes.collect())
         } else {
-            return None;
+            // This object changes with each certificate, and not with what a webhook demands.
+            let scopes = items(&webhooks).filter(|webhook| covers_new_pods(&webhook["rules"]));
+            (ValidatorRole::Webhooks, meta.metadata.creation_timestamp, scopes.collect())
         };
         let scopes = scopes.into_iter().map(|scope| from_value(scope).unwrap_or_default());
-        Some(Self { role, since, scopes: scopes.collect() })
+        Ok(Self { metadata: identity(meta.metadata), role, since, scopes: scopes.collect() })
+    }
+
+    /// Whether both judge the same pods since the same time.
+    pub(crate) fn is_like(&self, other: &Self) -> bool {
+        self.role == other.role && self.since == other.since && self.scopes == other.scopes
     }
 
     /// Whether it may judge a pod. Conditions in CEL are taken to match.

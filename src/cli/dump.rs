@@ -48,7 +48,7 @@ fn write(cluster: &Cluster, info: &DumpInfo, output: &mut dyn Write) -> io::Resu
         write!(output, ",\n{}", text_of(&kind.api_version(), kind.name(), object?))?;
     }
     for rule in &cluster.objects.admission_rules {
-        write!(output, ",\n{}", text_of("v1", rule.kind(), to_value(rule)?))?;
+        write!(output, ",\n{}", text_of("v1", rule.kind().name(), to_value(rule)?))?;
     }
     for resource in &cluster.objects.custom_resources {
         // A dump of a dump does not know the version, which has no effect.

@@ -17,7 +17,7 @@ use crate::process::{
     Ask, CallSlots, Feed, Heard, Process, ProcessStep, Reports, Standing, Statement, Tap,
 };
 use crate::scheduler::{Effect, EffectId, Op, Outcome, Reply, Scheduler};
-use crate::watch::Failure;
+use crate::watch::{Failure, Page, Request, StreamEvent};
 
 /// How often the cache is compared with a list. Audits are frequent enough to overlap with every
 /// kind of fault.
@@ -31,6 +31,8 @@ pub(crate) struct ProcessHost {
     /// When the process was asked to stop, on its own clock.
     pub stops_since: Option<Instant>,
     feeds: Vec<Feed>,
+    /// The feeds of the kinds of admission, of which the simulated API servers have no objects.
+    admission_feeds: Vec<Feed>,
     /// The leader election. None if the run has only one process.
     election: Option<Election>,
     /// Whether the scheduler has stopped, and the process only keeps running to release the lease.
@@ -79,7 +81,9 @@ impl ProcessHost {
         let Who { seat, incarnation } = who;
         let process = Process::new(scheduler, CallSlots::default(), election.is_some(), tap, now);
         let feeds = Kind::WATCHED.iter().map(|kind| Feed::new(*kind, Some(AUDIT_EVERY)));
+        let admission = process.admission_kinds().into_iter().map(|kind| Feed::new(kind, None));
         Self {
+            admission_feeds: admission.collect(),
             incarnation,
             clock,
             process,
@@ -159,6 +163,7 @@ impl ProcessHost {
             turn.wake = elect_again;
             return turn;
         }
+        self.list_admission(now);
         let mut deliveries: Vec<_> = self.feeds.iter_mut().filter(|feed| feed.has_news()).collect();
         if self.dice.permille(500) {
             deliveries.reverse();
@@ -192,6 +197,32 @@ impl ProcessHost {
             turn.asks.extend(asks.into_iter().map(|ask| (*kind, ask)));
         }
         turn
+    }
+
+    /// Answers the feeds of admission at once and without faults: there are no such objects.
+    fn list_admission(&mut self, now: Instant) {
+        for feed in &mut self.admission_feeds {
+            let mut asks = Vec::new();
+            feed.drive(now, &mut || 0, &mut asks);
+            for Ask { number, request, .. } in asks {
+                let resource_version = Str::from("1");
+                let answer = if matches!(request, Request::List { .. }) {
+                    Heard::Page(Page {
+                        items: Vec::new(),
+                        unreadable: Vec::new(),
+                        resource_version,
+                        continue_token: Str::default(),
+                    })
+                } else {
+                    feed.hear(now, number, Heard::Opened, 0);
+                    Heard::Event(StreamEvent::Bookmark { resource_version, ends_list: true })
+                };
+                feed.hear(now, number, answer, 0);
+            }
+            if feed.has_news() {
+                self.process.accept(now, feed.deliver());
+            }
+        }
     }
 
     /// Ends a process whose scheduler has stopped. If there is a leader election and none of the
@@ -239,7 +270,7 @@ impl ProcessHost {
             let standing = Standing::after(&step, election.term());
             self.process.stand(standing);
             if matches!(standing, Standing::Leading(_)) {
-                self.feeds.iter_mut().for_each(|feed| feed.lead());
+                self.feeds.iter_mut().chain(&mut self.admission_feeds).for_each(Feed::lead);
             }
             match step {
                 lease::ElectionStep::Send(call) => turn.stands.push(call),

@@ -265,19 +265,6 @@ impl ResourceKind {
         )
     }
 
-    /// Returns the kinds of objects that can make the API server reject a new pod.
-    #[cfg(feature = "kubernetes")]
-    pub(crate) fn of_admission() -> impl Iterator<Item = Self> {
-        use crate::api::{admission, validators};
-        let rules = admission::KINDS.map(|names| ("", names)).into_iter();
-        let all = rules.chain(validators::KINDS.map(|names| (validators::GROUP, names)));
-        all.map(|(group, [kind, plural])| Self {
-            group: group.into(),
-            kind: kind.into(),
-            plural: plural.into(),
-        })
-    }
-
     /// Whether this kind is ConfigMap. The only ConfigMap that Quorate reads is the status of
     /// Cluster Autoscaler.
     pub(crate) fn is_status_of_autoscaler(&self) -> bool {

@@ -35,14 +35,7 @@ pub(super) async fn find(
         path: format!("/api/v1/namespaces/{STATUS_NAMESPACE}/configmaps").into(),
         fields: Some("metadata.name=cluster-autoscaler-status"),
     });
-    let rules =
-        ResourceKind::of_admission().filter(|kind| kind.group.is_empty() && kinds.contains(kind));
-    let rules = rules.map(|kind| Served {
-        path: format!("/api/v1/{}", kind.plural).into(),
-        kind,
-        fields: None,
-    });
-    let mut found: Vec<Served> = status.chain(rules).collect();
+    let mut found: Vec<Served> = status.collect();
     for group in groups(client).await? {
         let mut missing: Vec<_> =
             kinds.iter().filter(|kind| group["name"] == *kind.group).collect();

@@ -68,6 +68,8 @@ pub(crate) struct Told {
     pub synced: bool,
     /// The kind has caught up with what the previous leader has written.
     pub caught_up: bool,
+    /// The API server does not have the kind, or does not allow access.
+    pub absent: bool,
     /// When the objects were last known to be current.
     pub heard: Option<Instant>,
 }
@@ -321,6 +323,7 @@ impl Feed {
         Told {
             synced: self.watch.is_synced(),
             caught_up: self.newest == Newest::Known && self.watch.has_reached(),
+            absent: self.watch.is_absent(),
             // Part of a list can show a hold, but not the pod that has taken its room before.
             heard: if is_listing_pods { None } else { self.watch.heard() },
         }

@@ -4,9 +4,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::admission::AdmissionFeeds;
 use super::calls::CallSlots;
 use super::feed::Delivery;
-use crate::api::Kind;
+use crate::api::{Kind, Need};
 use crate::lease::{self, Term};
 use crate::model::Instant;
 use crate::planted::{Bug, planted};
@@ -61,6 +62,7 @@ pub(crate) struct Process {
     synced: BTreeSet<Kind>,
     /// The kinds that have caught up with the previous leader.
     caught_up: BTreeSet<Kind>,
+    admission: AdmissionFeeds,
     /// When pods and nodes were last known to be current.
     pods_heard: Option<Instant>,
     nodes_heard: Option<Instant>,
@@ -95,12 +97,15 @@ impl Process {
         tap: Option<Box<dyn Tap + Send>>,
         now: Instant,
     ) -> Self {
+        // Only repair evicts pods that have to return, so only it needs the rules of admission.
+        let rules = if scheduler.repair_settings().is_some() { Kind::ADMISSION } else { &[] };
         let mut process = Self {
             scheduler,
             calls,
             tap,
             synced: BTreeSet::new(),
             caught_up: BTreeSet::new(),
+            admission: AdmissionFeeds::new(rules),
             pods_heard: None,
             nodes_heard: None,
             standing: elects.then_some(Standing::Standby),
@@ -111,7 +116,13 @@ impl Process {
         if elects {
             process.observe(now, Event::Lease(None));
         }
+        process.tell_of_admission(now);
         process
+    }
+
+    /// The kinds that need a feed, apart from [`Kind::WATCHED`].
+    pub(crate) fn admission_kinds(&self) -> Vec<Kind> {
+        self.admission.kinds().collect()
     }
 
     pub(crate) fn scheduler(&self) -> &Scheduler {
@@ -123,7 +134,7 @@ impl Process {
         self.calls.open()
     }
 
-    /// Whether every kind has been listed once.
+    /// Whether every kind that scheduling needs has been listed once.
     pub(crate) fn is_synced(&self) -> bool {
         self.synced.len() == Kind::WATCHED.len()
     }
@@ -140,6 +151,10 @@ impl Process {
             self.observe(now, event);
         }
         let Some(kind) = kind else { return };
+        if kind.need() == Need::Admission {
+            self.admission.note(kind, told);
+            return self.tell_of_admission(now);
+        }
         match kind {
             Kind::Pod => self.pods_heard = told.heard,
             Kind::Node => self.nodes_heard = told.heard,
@@ -184,6 +199,7 @@ impl Process {
             return ProcessStep::Lost;
         }
         self.take_term(now);
+        self.tell_of_admission(now);
         self.send(now, out);
         if let Some(until) = self.ends_by {
             return self.end(now, until, out);
@@ -193,7 +209,12 @@ impl Process {
         if planted(Bug::WakeInThePast) {
             return ProcessStep::Wait(Instant(0));
         }
-        let wakes = [wake, self.calls.next_due(), Some(now.plus(TURN_MAX))];
+        let wakes = [
+            wake,
+            self.admission.awaited_until(now),
+            self.calls.next_due(),
+            Some(now.plus(TURN_MAX)),
+        ];
         let wake = wakes.into_iter().flatten().min().unwrap_or(now);
         let is_idle = wake <= now && out.is_empty();
         self.idle_turns = if is_idle { self.idle_turns.saturating_add(1) } else { 0 };
@@ -205,9 +226,11 @@ impl Process {
     /// renewal.
     fn take_term(&mut self, now: Instant) {
         let Some(Standing::Leading(mut term)) = self.standing else { return };
+        self.admission.lead(now);
+        let is_ready = self.has_caught_up() && self.admission.awaited_until(now).is_none();
         let is_known =
             self.term == Some(term) || self.term.is_some() && planted(Bug::OverlookRenewal);
-        if is_known || !(self.has_caught_up() || planted(Bug::LeadAtOnce)) {
+        if is_known || !(is_ready || planted(Bug::LeadAtOnce)) {
             return;
         }
         self.term = Some(term);
@@ -215,6 +238,12 @@ impl Process {
             term.not_after = Instant(u64::MAX);
         }
         self.observe(now, Event::Lease(Some(term)));
+    }
+
+    fn tell_of_admission(&mut self, now: Instant) {
+        for event in self.admission.news(now, self.term.is_some()) {
+            self.observe(now, event);
+        }
     }
 
     fn has_caught_up(&self) -> bool {

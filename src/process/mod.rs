@@ -10,6 +10,7 @@
 //! `kubernetes/` runs each part where it belongs, on sockets and real time; `faults/` runs the same
 //! parts on a simulated network.
 
+mod admission;
 mod backlog;
 mod calls;
 mod feed;

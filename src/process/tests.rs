@@ -8,9 +8,9 @@ use crate::config::{SchedulerConfiguration, resolve};
 use crate::lease::{LeaseEpoch, Term};
 use crate::plugins::registry;
 use crate::process::feed::Told;
-use crate::scheduler::{Effect, Event, Op, Reply, Scheduler};
+use crate::scheduler::{Effect, Event, Op, RepairSettings, Reply, Scheduler};
 use crate::testing::{node, pod};
-use crate::watch::{Failure, StreamEvent};
+use crate::watch::{Failure, Page, Request, StreamEvent};
 
 /// A process with one node and one pod that fits there.
 struct Daemon {
@@ -24,15 +24,26 @@ fn second(second: u64) -> Instant {
 
 impl Daemon {
     fn new(elects: bool) -> Self {
+        Self::with(elects, |scheduler| scheduler)
+    }
+
+    /// A process with repair that has listed all kinds but those of admission.
+    fn repairing(elects: bool) -> Self {
+        let mut daemon = Self::with(elects, |it| it.with_repair(RepairSettings::default()));
+        daemon.list_all_but(Kind::ResourceQuota, true);
+        daemon
+    }
+
+    fn with(elects: bool, set_up: fn(Scheduler) -> Scheduler) -> Self {
         let registry = registry();
         let configuration = resolve(&SchedulerConfiguration::default(), &registry.catalog());
-        let scheduler = Scheduler::new(&configuration.unwrap(), &registry, 0).unwrap();
+        let scheduler = set_up(Scheduler::new(&configuration.unwrap(), &registry, 0).unwrap());
         let now = second(1);
         Self { process: Process::new(scheduler, CallSlots::default(), elects, None, now), now }
     }
 
     fn deliver(&mut self, kind: Kind, events: Vec<Event>, caught_up: bool) {
-        let told = Told { synced: true, caught_up, heard: Some(self.now) };
+        let told = Told { synced: true, caught_up, absent: false, heard: Some(self.now) };
         self.process.accept(self.now, Delivery { kind: Some(kind), events, told });
     }
 
@@ -48,6 +59,16 @@ impl Daemon {
             };
             self.deliver(*kind, events, caught_up);
         }
+    }
+
+    fn list_admission_but(&mut self, left_out: Kind) {
+        for kind in Kind::ADMISSION.iter().filter(|kind| **kind != left_out) {
+            self.deliver(*kind, Vec::new(), true);
+        }
+    }
+
+    fn knows_admission(&self) -> bool {
+        !self.process.scheduler().cache().snapshot.admission.are_unread()
     }
 
     fn turn(&mut self) -> (Vec<Effect>, ProcessStep) {
@@ -164,4 +185,80 @@ fn nothing_is_decided_while_the_pods_are_listed_again() {
     let expired = StreamEvent::Error(Failure::with_code(410, "Expired"));
     let pod = StreamEvent::Upsert(api::Change::upsert(waiting("a")).into());
     assert_eq!([end(), expired, pod, end()].map(|event| hear(&mut daemon, event)), [0, 0, 0, 1]);
+}
+
+#[test]
+fn only_repair_watches_the_kinds_of_admission() {
+    assert_eq!(Daemon::new(false).process.admission_kinds(), []);
+    assert_eq!(Daemon::repairing(false).process.admission_kinds(), Kind::ADMISSION);
+}
+
+#[test]
+fn a_new_leader_catches_up_on_quotas_but_not_for_ever() {
+    let waiting_leader = || {
+        let mut daemon = Daemon::repairing(true);
+        daemon.list_admission_but(Kind::ResourceQuota);
+        daemon.deliver(Kind::ResourceQuota, Vec::new(), false);
+        daemon.process.stand(term(10));
+        assert_eq!(daemon.turn(), (Vec::new(), ProcessStep::Wait(second(3))));
+        assert!(!daemon.process.leads(daemon.now));
+        daemon
+    };
+    let mut daemon = waiting_leader();
+    daemon.deliver(Kind::ResourceQuota, Vec::new(), true);
+    assert_eq!((daemon.turn().0.len(), daemon.knows_admission()), (1, true));
+
+    let mut daemon = waiting_leader();
+    daemon.now = second(3);
+    assert_eq!((daemon.turn().0.len(), daemon.knows_admission()), (1, false));
+    daemon.deliver(Kind::ResourceQuota, Vec::new(), true);
+    assert!(daemon.knows_admission());
+}
+
+/// A failure with this code, or else an empty list.
+fn answer(request: &Request, failure: Option<u16>) -> Heard {
+    let resource_version = "5".into();
+    match (failure, request) {
+        (Some(code), _) => Heard::Failed(Failure::with_code(code, "")),
+        (None, Request::List { .. }) => Heard::Page(Page {
+            items: Vec::new(),
+            unreadable: Vec::new(),
+            resource_version,
+            continue_token: "".into(),
+        }),
+        (None, _) => Heard::Event(StreamEvent::Bookmark { resource_version, ends_list: true }),
+    }
+}
+
+#[test]
+fn pods_are_scheduled_while_quotas_cannot_be_read_and_admission_is_unknown() {
+    // Each failure lasts for 100 s.
+    let check = |failures: &[Option<u16>]| {
+        let mut daemon = Daemon::repairing(false);
+        daemon.list_admission_but(Kind::ResourceQuota);
+        assert_eq!((daemon.turn().0.len(), daemon.knows_admission()), (1, false));
+
+        let mut feed = Feed::new(Kind::ResourceQuota, None);
+        for failure in failures {
+            for _ in 0..100 {
+                daemon.now = daemon.now.plus(Duration::from_secs(1));
+                let mut asks = Vec::new();
+                feed.drive(daemon.now, &mut || 0, &mut asks);
+                for Ask { number, request, .. } in asks {
+                    for heard in [Heard::Opened, answer(&request, *failure), Heard::Ended] {
+                        feed.hear(daemon.now, number, heard, 0);
+                    }
+                }
+                if feed.has_news() {
+                    daemon.process.accept(daemon.now, feed.deliver());
+                }
+            }
+            daemon.list_admission_but(Kind::ResourceQuota);
+            daemon.turn();
+            assert_eq!(daemon.knows_admission(), failure.is_none(), "{failures:?}");
+        }
+    };
+    for code in [403, 404, 500] {
+        check(&[Some(code), None, Some(code), None]);
+    }
 }

@@ -43,7 +43,7 @@ pub(super) fn known(cache: &Cache, kind: Kind) -> Vec<PodKey> {
         Kind::PodGroup => snapshot.pod_groups().keys().cloned().collect(),
         Kind::PlacementPolicy => cache.snapshot.policies().known(false),
         Kind::ClusterPlacementPolicy => cache.snapshot.policies().known(true),
-        _ => Vec::new(),
+        _ => snapshot.admission.keys(kind),
     }
 }
 
@@ -85,6 +85,19 @@ pub(super) fn differs(cache: &Cache, listed: &ObjectChange) -> Differs {
         }
         ObjectChange::PodGroup(Change::Upsert(group)) => {
             compare(snapshot.pod_groups().get(&group.key()), &group.spec, "spec")
+        }
+        ObjectChange::ResourceQuota(Change::Upsert(rule))
+        | ObjectChange::LimitRange(Change::Upsert(rule)) => {
+            let known = snapshot.admission.rule(listed.kind()?, &rule.key());
+            compare(known.map(|known| &known.spec), &rule.spec, "spec")
+                .or_else(|| compare(known.map(|known| &known.status), &rule.status, "status"))
+        }
+        ObjectChange::ValidatingAdmissionPolicy(Change::Upsert(validator))
+        | ObjectChange::ValidatingAdmissionPolicyBinding(Change::Upsert(validator))
+        | ObjectChange::ValidatingWebhookConfiguration(Change::Upsert(validator)) => {
+            let known = snapshot.admission.validator(listed.kind()?, &validator.metadata.name);
+            let Some(known) = known else { return Some(PRESENCE) };
+            (!known.is_like(validator)).then_some("spec")
         }
         other => storage_differs(cache, other),
     }

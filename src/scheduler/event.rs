@@ -22,7 +22,14 @@ pub enum Event {
         kind: Kind,
         audit: Audit,
     },
-    /// Every kind has been listed once. No pod is scheduled before this event.
+    /// Whether the objects of a kind of admission may be missing or out of date. While they may,
+    /// nobody knows whether a new pod would be admitted.
+    Unread {
+        kind: Kind,
+        is_unread: bool,
+    },
+    /// Every kind that scheduling needs has been listed once. No pod is scheduled before this
+    /// event.
     Synced,
     /// The term for which this replica has won or renewed the leader lease. None if it is not the
     /// leader. Without leader election, this event is never sent, and writing is always allowed.

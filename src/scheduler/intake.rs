@@ -61,6 +61,17 @@ impl Scheduler {
         }
     }
 
+    /// Notes whether a kind of admission is known. That can change the verdict on any pod, as a
+    /// change of an object can.
+    pub(super) fn on_unread(&mut self, kind: Kind, is_unread: bool, now: Instant) {
+        self.holds.changes += 1;
+        if let Some(placeholders) = &mut self.placeholders {
+            placeholders.note_change(false, false, now);
+        }
+        self.note_all_for_repair(now);
+        self.cache.snapshot.admission.set_unread(kind, is_unread);
+    }
+
     /// Retries the pending pods that may fit after this change of the snapshot.
     pub(super) fn wake_after(&mut self, applied: &Applied, now: Instant) {
         let event = match applied {

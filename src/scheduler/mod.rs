@@ -205,6 +205,7 @@ impl Scheduler {
             Event::Object(change) => self.on_change(change, at),
             Event::Audit { kind, audit } => self.on_audit(kind, audit, at),
             Event::Reply(reply) => self.on_reply(reply, at),
+            Event::Unread { kind, is_unread } => self.on_unread(kind, is_unread, at),
             Event::Synced => self.synced = true,
             Event::Lease(term) => self.binder.calls.set_term(term),
         }

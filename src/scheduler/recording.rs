@@ -4,6 +4,7 @@
 //! `observe` with its event, or an `advance` with a hash of the effects (API calls) it returned.
 //! The scheduler has no other input, so the same calls give the same effects again.
 
+mod admission;
 mod annotations;
 mod v1;
 
@@ -86,6 +87,7 @@ pub(crate) enum RecordedCall<E = Event> {
 pub struct Reader<R> {
     lines: JsonLines<R>,
     first: FirstLine,
+    carried: admission::Carried,
 }
 
 #[derive(Debug)]
@@ -166,11 +168,12 @@ impl<R: BufRead> Reader<R> {
     /// Reads the header.
     pub fn open(input: R) -> Result<(RecordingHeader, Self), RecordingError> {
         let mut lines = JsonLines { input, line: 0, cut_short: false };
-        let first: FirstLine = lines.next_line()?.ok_or(RecordingError::Empty)?;
+        let first: FirstLine =
+            lines.next_line(|text| from_json(text))?.ok_or(RecordingError::Empty)?;
         if first.header.schema != SCHEMA && first.header.schema != v1::SCHEMA {
             return Err(RecordingError::Schema { found: first.header.schema });
         }
-        Ok((first.header.clone(), Self { lines, first }))
+        Ok((first.header.clone(), Self { lines, first, carried: admission::Carried::default() }))
     }
 
     /// The settings for `Scheduler::with_repair`; none if repair was off.
@@ -189,16 +192,19 @@ impl<R: BufRead> Reader<R> {
     /// The next call, or None at the end. A last line without a newline is skipped: the recorder
     /// was killed before that call took effect.
     pub(crate) fn next_call(&mut self) -> Result<Option<RecordedCall>, RecordingError> {
-        if self.first.header.schema == SCHEMA {
-            return self.lines.next_line();
-        }
-        let call = self.lines.next_line()?.map(v1::upgrade).transpose();
-        call.map_err(|source| RecordingError::Line { line: self.lines.line, source })
+        let is_v1 = self.first.header.schema == v1::SCHEMA;
+        self.lines.next_line(|text| {
+            let call = if is_v1 { v1::upgrade(from_json(text)?)? } else { from_json(text)? };
+            self.carried.upgrade(call, text)
+        })
     }
 }
 
 impl<R: BufRead> JsonLines<R> {
-    fn next_line<T: for<'de> Deserialize<'de>>(&mut self) -> Result<Option<T>, RecordingError> {
+    fn next_line<T>(
+        &mut self,
+        decode: impl FnOnce(&str) -> serde_json::Result<T>,
+    ) -> Result<Option<T>, RecordingError> {
         let mut bytes = Vec::new();
         self.line += 1;
         let line = self.line;
@@ -210,7 +216,7 @@ impl<R: BufRead> JsonLines<R> {
             return Ok(None);
         }
         let text = std::str::from_utf8(&bytes).map_err(serde_json::Error::custom);
-        text.and_then(from_json).map(Some).map_err(|source| RecordingError::Line { line, source })
+        text.and_then(decode).map(Some).map_err(|source| RecordingError::Line { line, source })
     }
 }
 

@@ -4,19 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use crate::api::admission::{AdmissionRule, ENFORCED_SINCE, UNREAD};
-use crate::api::validators::{self, Validator, ValidatorRole};
-use crate::api::{CustomResource, ObjectMeta, from_value};
+use crate::api::admission::{AdmissionRule, ENFORCED_SINCE};
+use crate::api::validators::{Validator, ValidatorRole};
+use crate::api::{Change, Kind, Object, ObjectMeta};
 use crate::model::{Labels, PodKey, Str};
 
 #[derive(Debug, Default)]
 pub(crate) struct AdmissionRules {
     by_namespace: BTreeMap<Str, Vec<AdmissionRule>>,
-    /// The validating webhooks, admission policies and policy bindings, by uid. Only the daemon
-    /// reads these objects.
-    validators: BTreeMap<Str, Validator>,
-    /// The kinds of admission objects that the daemon cannot list.
-    unread: BTreeSet<Str>,
+    /// The validating webhooks, admission policies and policy bindings, by kind and name. Only the
+    /// daemon reads these objects.
+    validators: BTreeMap<(Kind, Str), Validator>,
+    /// The kinds of admission objects whose current state the daemon does not know.
+    unread: BTreeSet<Kind>,
     enforced_since: BTreeMap<Str, Timestamp>,
     /// Whether the command checks with a dry run on the API server, before each eviction, that the
     /// pod's replacement would be admitted. If so, Quorate does not have to guess whether Pod
@@ -33,10 +33,27 @@ impl AdmissionRules {
         !self.unread.is_empty()
     }
 
-    /// Whether a change to the object with this uid can affect the admission of pods in every
-    /// namespace, and not only in one.
-    pub(crate) fn is_for_all(&self, uid: &str) -> bool {
-        uid == UNREAD || self.validators.contains_key(uid)
+    pub(crate) fn set_unread(&mut self, kind: Kind, is_unread: bool) {
+        match is_unread {
+            true => self.unread.insert(kind),
+            false => self.unread.remove(&kind),
+        };
+    }
+
+    pub(crate) fn rule(&self, kind: Kind, key: &PodKey) -> Option<&AdmissionRule> {
+        let mut rules = self.of(&key.namespace).iter();
+        rules.find(|rule| rule.kind() == kind && rule.metadata.name == key.name)
+    }
+
+    pub(crate) fn validator(&self, kind: Kind, name: &Str) -> Option<&Validator> {
+        self.validators.get(&(kind, name.clone()))
+    }
+
+    /// The names of all objects of a kind.
+    pub(crate) fn keys(&self, kind: Kind) -> Vec<PodKey> {
+        let rules = self.by_namespace.values().flatten().filter(|rule| rule.kind() == kind);
+        let validators = self.validators.iter().filter(|((own, _), _)| *own == kind);
+        rules.map(Object::key).chain(validators.map(|(_, it)| it.key())).collect()
     }
 
     /// Returns a time since which the Pod Security level of the namespace has not changed, if
@@ -63,9 +80,9 @@ impl AdmissionRules {
         })
     }
 
-    /// Adds a ResourceQuota or LimitRange, and replaces the old one of the same name and kind. A
-    /// rule without any limits does not show its kind, so it replaces only the rule with the same
-    /// uid.
+    /// Adds a ResourceQuota or LimitRange of a file, and replaces the old one of the same name and
+    /// kind. A rule without any limits does not show its kind, so it replaces only the rule with
+    /// the same uid.
     pub(super) fn add(&mut self, new: AdmissionRule) {
         let ObjectMeta { namespace, name, uid, .. } = &new.metadata;
         let rules = self.by_namespace.entry(namespace.clone()).or_default();
@@ -76,31 +93,23 @@ impl AdmissionRules {
         rules.push(new);
     }
 
-    /// Stores an object that affects admission. Returns false, and stores nothing, for any other
-    /// custom resource.
-    pub(super) fn set(&mut self, resource: &CustomResource) -> bool {
-        if resource.group.is_empty() && resource.kind == UNREAD {
-            self.unread.insert(resource.metadata.name.clone());
-            return true;
-        }
-        if resource.group.is_empty() && resource.kind == validators::CARRIER {
-            let validator = from_value::<Validator>(&resource.spec);
-            self.validators.extend(validator.map(|new| (resource.metadata.uid.clone(), new)));
-            return true;
-        }
-        AdmissionRule::of(resource).map(|rule| self.add(rule)).is_some()
-    }
-
-    pub(super) fn remove(&mut self, key: &PodKey, uid: &Str) {
-        self.validators.remove(uid);
-        if *uid == UNREAD {
-            self.unread.remove(&key.name);
-        }
-        let Some(rules) = self.by_namespace.get_mut(&key.namespace) else { return };
-        rules.retain(|rule| (&rule.metadata.name, &rule.metadata.uid) != (&key.name, uid));
-        if rules.is_empty() {
+    /// Applies the change of a ResourceQuota or a LimitRange.
+    pub(super) fn change_rule(&mut self, kind: Kind, change: Change<AdmissionRule>) {
+        let key = change.key();
+        let rules = self.by_namespace.entry(key.namespace.clone()).or_default();
+        rules.retain(|old| old.kind() != kind || old.metadata.name != key.name);
+        if let Change::Upsert(new) = change {
+            rules.push(AdmissionRule { watched_as: Some(kind), ..*new });
+        } else if rules.is_empty() {
             self.by_namespace.remove(&key.namespace);
         }
+    }
+
+    pub(super) fn change_validator(&mut self, kind: Kind, change: Change<Validator>) {
+        match change {
+            Change::Upsert(new) => self.validators.insert((kind, new.metadata.name.clone()), *new),
+            Change::Delete { key, .. } => self.validators.remove(&(kind, key.name)),
+        };
     }
 
     pub(super) fn set_namespace(&mut self, name: &str, metadata: Option<&ObjectMeta>) {

@@ -12,7 +12,7 @@ use super::volumes::{
 use super::{NodeInfo, PodInfo, Snapshot};
 use crate::api::hold::HeldRoom;
 use crate::api::operators::withholds_votes;
-use crate::api::{self, Change, Object, ObjectChange, Objects};
+use crate::api::{self, Change, Kind, Object, ObjectChange, Objects};
 use crate::groups::{Catalogue, Roles};
 use crate::model::{PodKey, Str};
 use crate::planted::{Bug, planted};
@@ -102,6 +102,21 @@ impl Snapshot {
             }
             ObjectChange::ClusterPlacementPolicy(change) => {
                 return policy(self.policies.set_cluster(change));
+            }
+            ObjectChange::ResourceQuota(change) => {
+                self.admission.change_rule(Kind::ResourceQuota, change);
+            }
+            ObjectChange::LimitRange(change) => {
+                self.admission.change_rule(Kind::LimitRange, change)
+            }
+            ObjectChange::ValidatingAdmissionPolicy(change) => {
+                self.admission.change_validator(Kind::ValidatingAdmissionPolicy, change);
+            }
+            ObjectChange::ValidatingAdmissionPolicyBinding(change) => {
+                self.admission.change_validator(Kind::ValidatingAdmissionPolicyBinding, change);
+            }
+            ObjectChange::ValidatingWebhookConfiguration(change) => {
+                self.admission.change_validator(Kind::ValidatingWebhookConfiguration, change);
             }
             ObjectChange::Service(_)
             | ObjectChange::ReplicationController(_)
@@ -217,13 +232,9 @@ impl Snapshot {
         });
     }
 
-    /// Adds or updates a custom resource. It may declare a database, a node pool or an admission
-    /// rule. Returns whether the change can matter to pending pods.
+    /// Adds or updates a custom resource. It may declare a database or a node pool. Returns
+    /// whether the change can matter to pending pods.
     pub fn set_custom_resource(&mut self, resource: &api::CustomResource) -> bool {
-        // Admission rules, such as quotas, do not affect pending pods, which are already admitted.
-        if self.admission.set(resource) {
-            return false;
-        }
         if let Some(is_new) = self.node_pools.set(resource) {
             return is_new;
         }
@@ -238,9 +249,8 @@ impl Snapshot {
     }
 
     /// Forgets a deleted custom resource. Returns whether that can matter to pending pods: false if
-    /// the resource was unknown, or was a rule of admission, such as a quota or a webhook.
+    /// the resource was unknown.
     pub fn remove_custom_resource(&mut self, key: &PodKey, uid: &Str) -> bool {
-        self.admission.remove(key, uid);
         if self.node_pools.remove(&(key.name.clone(), uid.clone())) {
             return true;
         }

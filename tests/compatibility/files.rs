@@ -104,6 +104,13 @@ fn a_configuration_keeps_its_extender_and_the_recorded_answers_replay() {
     assert!(report["effects"] == 3 && report["divergence"].is_null(), "{report}");
 }
 
+/// The move waits for a LimitRange and a quota, is proposed because of a policy, and then starts.
+#[test]
+fn rules_of_admission_that_stand_as_custom_resources_replay_to_the_same_effects() {
+    let report = json("replay tests/compatibility/1fad79d4/admission.jsonl -o json");
+    assert!(report["effects"] == 21 && report["divergence"].is_null(), "{report}");
+}
+
 #[test]
 fn restored_pods_lose_no_field_and_are_one_database() {
     let file = "tests/compatibility/c62d7c62/restored.json";

@@ -234,7 +234,7 @@ fn is_needed(kind: &str) -> bool {
     let kind = kind.strip_suffix("List").unwrap_or(kind);
     kind.is_empty()
         || AdmissionRule::is_kind(kind)
-        || Kind::ALL.iter().any(|own| own.name() == kind && own.need() != Need::Filed)
+        || Kind::WITH_LIST.iter().any(|own| own.name() == kind && own.need() != Need::Filed)
 }
 
 /// Looks for `kind: NAME` in a text that cannot be parsed. Operators have namesakes, such as the
@@ -250,7 +250,7 @@ fn names_needed_kind(text: &str) -> bool {
         let mut words =
             version.split(['"', '\'', ',', ' ', '\r', '\n']).filter(|it| !it.is_empty());
         let group = words.next().and_then(|it| it.split_once('/')).map(|(group, _)| group);
-        let is_known = |group| Kind::ALL.iter().any(|kind| kind.group() == group);
+        let is_known = |group| Kind::WITH_LIST.iter().any(|kind| kind.group() == group);
         words.next().is_none() && group.is_some_and(|group| !is_known(group) && group.contains('.'))
     };
     text.split("kind").zip(text.split("kind").skip(1)).any(|(before, after)| {

@@ -365,7 +365,7 @@ fn name_in<T: Object>(text: &str) -> ObjectName {
 }
 
 macro_rules! define {
-    ($($need:ident { $($kind:ident: $list:ident, $($row:expr),+;)+ })+) => {
+    ($($need:ident { $($kind:ident: $list:ident, $($row:expr),+;)+ })+ @admission $rules:tt) => {
         /// The objects of all kinds that Quorate reads, in the order of the text. Within a kind and
         /// a namespace, names are unique.
         #[derive(Clone, Debug, Default)]

@@ -40,7 +40,7 @@ pub(super) fn misspelled_kind(group: Option<&str>, kind: &str) -> Option<String>
     let is_ours = group.is_some_and(|group| {
         group.starts_with("quorate.") || damerau_levenshtein(group, GROUP) <= 2
     });
-    let meant = Kind::ALL.iter().find(|known| match known.group() {
+    let meant = Kind::WITH_LIST.iter().find(|known| match known.group() {
         GROUP => {
             let is_similar = damerau_levenshtein(known.name(), kind) <= 2;
             is_similar && (is_ours || group.is_none_or(str::is_empty))

@@ -163,12 +163,11 @@ pub(crate) fn list_objects(
         let mut lister = Lister { client, connection, reach, listing: Listing::default() };
         lister.add_pods().await?;
         for kind in
-            Kind::ALL.iter().filter(|&&kind| kind.need() != Need::Filed && kind != Kind::Pod)
+            Kind::WITH_LIST.iter().filter(|&&kind| kind.need() != Need::Filed && kind != Kind::Pod)
         {
             lister.add_kind(*kind).await?;
         }
-        for [_, plural] in admission::KINDS {
-            let path = format!("/api/v1/{plural}");
+        for path in admission::KINDS.map(Kind::path) {
             lister.take_in(&path, lister.list_permitted(&path, None).await)?;
         }
         lister.add_custom_resources(presets).await?;

@@ -12,13 +12,12 @@ use kube::Client;
 use serde_json::json;
 use tokio::task::JoinHandle;
 
-use super::feed::{FeedContext, FeedRunner, FeedSource, mark_of_rules};
+use super::feed::{FeedContext, FeedRunner, FeedSource};
 use super::tasks;
 use crate::api::autoscaler::{STATUS_NAME, STATUS_NAMESPACE};
 use crate::groups::ResourceKind;
 use crate::kubernetes::discovery::{self, Served};
 use crate::kubernetes::reviews;
-use crate::process::Delivery;
 use crate::scheduler::Scheduler;
 
 /// How soon to check again for kinds that are not installed or not allowed.
@@ -36,18 +35,15 @@ pub(super) struct CustomResources {
 }
 
 impl CustomResources {
-    /// Only repair evicts pods that have to return, so only it needs the rules of admission.
     pub(super) fn kinds_for(scheduler: &Scheduler) -> BTreeSet<ResourceKind> {
         let mut kinds = scheduler.cache().snapshot.groups().declaring_kinds();
         kinds.extend(ResourceKind::of_autoscalers());
-        kinds.extend(scheduler.repair_settings().iter().flat_map(|_| ResourceKind::of_admission()));
         kinds
     }
 
     /// A new leader does not wait for these kinds. They are not audited: a wrong size would do
-    /// little harm. Call this before any feed starts, while the channel is empty.
+    /// little harm.
     pub(super) fn new(kinds: BTreeSet<ResourceKind>, context: &FeedContext) -> Self {
-        _ = context.out.try_send(marks(&kinds, false));
         let context = FeedContext { standings: None, audit_every: None, ..context.clone() };
         Self { context, kinds, feeds: BTreeMap::new(), told: BTreeSet::new() }
     }
@@ -74,12 +70,6 @@ impl CustomResources {
             return Ok(());
         }
         let served = discovery::find(&self.context.client, &missing).await?;
-        // Before Kubernetes 1.30, there are no admission policies, so none is unread.
-        let absent = missing.iter().filter(|kind| served.iter().all(|found| found.kind != **kind));
-        let absent = marks(absent, true);
-        if !absent.events.is_empty() {
-            _ = self.context.out.send(absent).await;
-        }
         for Served { kind, path, fields } in served {
             if may_watch(&self.context.client, &kind).await? {
                 let name = kind.to_string().into();
@@ -87,15 +77,7 @@ impl CustomResources {
                 let feed = FeedRunner::new(source, self.context.clone());
                 self.feeds.insert(kind, tasks::spawn(feed.run()));
             } else if self.told.insert(kind.clone()) {
-                let is_rule = ResourceKind::of_admission().any(|rule| rule == kind);
                 let kind = &*kind.to_string();
-                if is_rule {
-                    tracing::warn!(
-                        kind,
-                        "Not allowed to watch this kind, so repair only proposes."
-                    );
-                    continue;
-                }
                 let role = "quorate presets rbac";
                 tracing::info!(
                     kind,
@@ -106,11 +88,6 @@ impl CustomResources {
         }
         Ok(())
     }
-}
-
-fn marks<'a>(kinds: impl IntoIterator<Item = &'a ResourceKind>, is_listed: bool) -> Delivery {
-    let events = kinds.into_iter().filter_map(|kind| mark_of_rules(&kind.to_string(), is_listed));
-    Delivery { kind: None, events: events.collect(), told: Default::default() }
 }
 
 /// Whether this process can list and watch all that it reads of a kind.

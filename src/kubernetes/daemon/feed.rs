@@ -18,9 +18,7 @@ use super::extenders::WholeNodes;
 use super::health::Health;
 use super::outage::Outage;
 use super::pages::{PageLimit, read_page};
-use crate::api::admission::UNREAD;
-use crate::api::{Change, CustomResource, Kind, ObjectChange, ObjectMeta};
-use crate::groups::ResourceKind;
+use crate::api::{Change, Kind, Need, ObjectChange};
 use crate::kubernetes::clock::Clock;
 use crate::kubernetes::connection::describe;
 use crate::kubernetes::wire::{self, Raw};
@@ -88,8 +86,6 @@ pub(super) struct FeedRunner {
     leads: bool,
     /// Whether the log has reported that the API server does not have the kind.
     is_absent: bool,
-    /// Whether the scheduler has all objects of the kind.
-    is_listed: bool,
     outage: Outage,
 }
 
@@ -112,7 +108,6 @@ impl FeedRunner {
             lists: 0,
             leads: false,
             is_absent: false,
-            is_listed: false,
             outage: Outage::default(),
         }
     }
@@ -126,11 +121,6 @@ impl FeedRunner {
             asks.drain(..).for_each(|ask| self.send(ask));
             self.listen(until).await;
             self.note_health();
-        }
-        // A kind without objects can become forbidden without any news to deliver.
-        if self.is_listed {
-            let permit = self.context.out.clone().reserve_owned().await;
-            self.deliver(permit);
         }
     }
 
@@ -187,7 +177,7 @@ impl FeedRunner {
         // There is no receiver if the daemon is ending.
         let Ok(permit) = permit else { return };
         self.unsent_bytes = 0;
-        let mut delivery = self.feed.deliver();
+        let delivery = self.feed.deliver();
         if let Some(whole) = &self.context.whole_nodes {
             // Unlike the lines of the watch, these also show what a new list lacks.
             for event in &delivery.events {
@@ -195,10 +185,6 @@ impl FeedRunner {
                     whole.remove(&key.name, uid);
                 }
             }
-        }
-        let is_listed = delivery.told.synced && !self.feed.watch().is_absent();
-        if std::mem::replace(&mut self.is_listed, is_listed) != is_listed {
-            delivery.events.extend(mark_of_rules(&self.source.name, is_listed));
         }
         permit.send(delivery);
     }
@@ -246,7 +232,11 @@ impl FeedRunner {
             self.is_absent = watch.is_absent();
             if self.is_absent {
                 let what = "The API server does not have this kind, or does not allow access";
-                tracing::info!(kind, "{what}. Trying again later.");
+                if self.source.kind.is_some_and(|kind| kind.need() == Need::Admission) {
+                    tracing::warn!(kind, "{what}, so repair only proposes.");
+                } else {
+                    tracing::info!(kind, "{what}. Trying again later.");
+                }
             }
         }
         if watch.lists() > self.lists {
@@ -255,19 +245,6 @@ impl FeedRunner {
             tracing::info!(kind, "A list is complete.");
         }
     }
-}
-
-/// Tells the scheduler whether it has all rules of a kind. Otherwise, a missing right would
-/// look like a cluster without any. None for other kinds.
-pub(super) fn mark_of_rules(name: &str, is_listed: bool) -> Option<Event> {
-    let metadata = ObjectMeta { name: name.into(), uid: UNREAD.into(), ..ObjectMeta::default() };
-    let change = match is_listed {
-        true => Change::Delete { key: metadata.key(), uid: metadata.uid },
-        false => {
-            Change::upsert(CustomResource { kind: UNREAD.into(), metadata, ..Default::default() })
-        }
-    };
-    ResourceKind::of_admission().any(|kind| kind.to_string() == name).then(|| change.into())
 }
 
 /// The next part of an answer, with the number of its request. Waits forever if there is no

@@ -14,7 +14,7 @@ const STUCK_AFTER: Duration = Duration::from_secs(120);
 /// Written by the feeds and the driver, and read by the endpoints.
 #[derive(Debug, Default)]
 pub(super) struct Health {
-    feeds: [FeedHealth; Kind::WATCHED.len()],
+    feeds: [FeedHealth; Kind::ALL.len()],
     turned: AtomicU64,
 }
 
@@ -46,7 +46,7 @@ impl Health {
     }
 
     /// Why the daemon is not ready: the kinds that have not been listed, or have had no news for
-    /// too long.
+    /// too long. The kinds of admission do not count, because it schedules without them.
     pub(super) fn complaints(&self, now: Instant) -> Vec<String> {
         let complaint = |kind: Kind| {
             if !self.is_synced(kind) {
@@ -62,7 +62,7 @@ impl Health {
 
     /// Updates the metrics on the age of each kind.
     pub(super) fn report(&self, now: Instant) {
-        for kind in Kind::WATCHED.iter().copied().filter(|kind| self.is_synced(*kind)) {
+        for kind in Kind::ALL.iter().copied().filter(|kind| self.is_synced(*kind)) {
             metrics::watch_staleness(kind.plural(), now.since(self.last(kind)));
         }
     }
@@ -100,6 +100,7 @@ mod tests {
             health.synced(kind);
             health.heard(kind, second(5));
         }
+        health.synced(Kind::ResourceQuota);
         assert_eq!(health.complaints(second(95)), [""; 0]);
         health.heard(Kind::Pod, second(50));
         health.heard(Kind::Node, second(50));

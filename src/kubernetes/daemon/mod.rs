@@ -238,7 +238,7 @@ async fn schedule(
     let client = clients.reading;
     let context = FeedContext { client, out, health, clock, standings, audit_every, whole_nodes };
     tasks.start("custom resources", CustomResources::new(optional_kinds, &context).run());
-    start_feeds(&context, &tasks);
+    start_feeds(&driver.process, &context, &tasks);
     let ended = tokio::select! {
         ended = on_its_own_thread(driver)? => ended.map_err(|_| DaemonError::Died("scheduler"))?,
         Some(task) = died.recv() => return Err(DaemonError::Died(task)),
@@ -336,8 +336,8 @@ impl ElectionHandle {
 }
 
 /// Starts a feed for each kind. Pods of all schedulers count.
-fn start_feeds(context: &FeedContext, tasks: &Tasks) {
-    for kind in Kind::WATCHED {
+fn start_feeds(process: &Process, context: &FeedContext, tasks: &Tasks) {
+    for kind in Kind::WATCHED.iter().chain(&process.admission_kinds()) {
         let source = FeedSource {
             kind: Some(*kind),
             name: kind.plural().into(),

@@ -72,5 +72,5 @@ pub(super) fn implied_kind(path: &Path) -> Option<Kind> {
         "pvcs" => "persistentvolumeclaims",
         other => other,
     };
-    Kind::ALL.iter().copied().find(|kind| kind.plural() == plural)
+    Kind::WITH_LIST.iter().copied().find(|kind| kind.plural() == plural)
 }

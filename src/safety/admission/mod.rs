@@ -50,7 +50,7 @@ pub enum Doubt {
 
 impl Refusal {
     fn by(rule: &AdmissionRule, demand: String) -> Self {
-        Self::Rule { kind: rule.kind(), name: rule.metadata.name.clone(), demand }
+        Self::Rule { kind: rule.kind().name(), name: rule.metadata.name.clone(), demand }
     }
 
     /// What a user does about it.

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::api::admission::DEFAULTED;
-use crate::api::{CustomResource, Kind, ObjectChange};
+use crate::api::{Kind, ObjectChange};
 use crate::snapshot::Snapshot;
 
 const SMALL: &str = "{requests: {cpu: 1}, limits: {cpu: 2}}";
@@ -36,7 +36,9 @@ fn cluster(written: &str, change: impl Fn(&mut Value), rules: &[&str]) -> Snapsh
     for (name, rule) in ["a", "b"].into_iter().zip(rules) {
         let spec = yaml(&format!("{{{rule}}}"));
         let rule = json!({"metadata": meta(name), "status": {"used": spec["used"]}, "spec": spec});
-        add(&mut snapshot, None, &rule);
+        let is_range = rule["spec"]["limits"].is_array();
+        let kind = if is_range { Kind::LimitRange } else { Kind::ResourceQuota };
+        add(&mut snapshot, Some(kind), &rule);
     }
     snapshot
 }
@@ -161,11 +163,17 @@ fn only_a_pod_that_is_newer_than_a_policy_or_a_webhook_has_passed_it() {
     ] {
         let mut snapshot = cluster(SMALL, |_| {}, &[]);
         for (uid, (mut object, month)) in ["a", "b"].into_iter().zip(objects) {
+            let (kind, name) = match &object["spec"] {
+                Value::Null => (Kind::ValidatingWebhookConfiguration, uid),
+                spec if spec["policyName"].is_null() => (Kind::ValidatingAdmissionPolicy, "rule"),
+                _ => (Kind::ValidatingAdmissionPolicyBinding, "rule"),
+            };
             let time = format!("2026-0{month}-01T00:00:00Z");
-            object["metadata"] = json!({"name": "rule", "uid": uid, "creationTimestamp": time,
+            object["metadata"] = json!({"name": name, "uid": uid, "creationTimestamp": time,
                 "managedFields": [{"time": time}]});
-            let recorded: CustomResource = serde_json::from_value(object).unwrap();
-            add(&mut snapshot, None, &json!(recorded));
+            let change = ObjectChange::from_json(Some(kind), &object.to_string()).unwrap();
+            // The form in a recording has all that counts.
+            snapshot.apply(serde_json::from_value(json!(change)).unwrap());
         }
         check(&snapshot, expected);
     }

@@ -97,6 +97,17 @@ impl Cluster<'_> {
 }
 
 impl Placeholders {
+    /// Schedules a check after a change. `is_new` is whether it is about a new node, and
+    /// `is_urgent` whether anchors may have to follow it soon.
+    pub(super) fn note_change(&mut self, is_new: bool, is_urgent: bool, now: Instant) {
+        if self.anchors.is_active {
+            self.anchors.wake_at(now.plus(if is_urgent { SOON } else { LATER }));
+        }
+        if is_new || self.has_requests {
+            self.wake_at(now.plus(SOON));
+        }
+    }
+
     pub(super) fn new(settings: PlaceholderSettings) -> Self {
         Self {
             settings,
@@ -219,14 +230,9 @@ impl Scheduler {
         };
 
         let is_new = deliveries.new_nodes.contains_key(node);
-        if anchors.is_active {
-            let is_urgent =
-                is_new || anchors.spare.contains(node) || self.frameworks.contains_key(scheduler);
-            anchors.wake_at(now.plus(if is_urgent { SOON } else { LATER }));
-        }
-        if is_new || placeholders.has_requests {
-            placeholders.wake_at(now.plus(SOON));
-        }
+        let is_urgent =
+            is_new || anchors.spare.contains(node) || self.frameworks.contains_key(scheduler);
+        placeholders.note_change(is_new, is_urgent, now);
     }
 
     /// If an API reply has an autoscaler's answer to a placeholder, stores it for the member.

@@ -121,10 +121,19 @@ impl Scheduler {
                     agenda.note_all();
                 }
             }
-            ObjectChange::CustomResource(rule) if snapshot.admission.is_for_all(rule.uid()) => {
-                agenda.note_all();
+            ObjectChange::ValidatingAdmissionPolicy(validator)
+            | ObjectChange::ValidatingAdmissionPolicyBinding(validator)
+            | ObjectChange::ValidatingWebhookConfiguration(validator) => {
+                // A new one allows no move that was refused before.
+                let name = validator.key().name;
+                if change.kind().and_then(|it| snapshot.admission.validator(it, &name)).is_some() {
+                    agenda.note_all();
+                }
             }
-            ObjectChange::StatefulSet(_) | ObjectChange::CustomResource(_) => {
+            ObjectChange::StatefulSet(_)
+            | ObjectChange::ResourceQuota(_)
+            | ObjectChange::LimitRange(_)
+            | ObjectChange::CustomResource(_) => {
                 let first = GroupKey::first_of(&change.key().namespace);
                 let keys = snapshot.groups().after(Some(&first)).map(|(key, _)| key);
                 agenda.note_groups(keys.take_while(|key| key.namespace == first.namespace));
@@ -133,6 +142,14 @@ impl Scheduler {
             | ObjectChange::ClusterPlacementPolicy(_)
             | ObjectChange::Namespace(_) => agenda.note_all(),
             _ => {}
+        }
+    }
+
+    /// Schedules a check of all groups.
+    pub(super) fn note_all_for_repair(&mut self, now: Instant) {
+        if let Some(repair) = &mut self.repair {
+            repair.rounds.agenda.note_change(now);
+            repair.rounds.agenda.note_all();
         }
     }
 

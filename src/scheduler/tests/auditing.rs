@@ -1,6 +1,9 @@
 //! The audit as the scheduler does it: what a list shows against the cache.
 
+use serde_json::{Value, json};
+
 use super::*;
+use crate::api::ObjectChange;
 use crate::testing::storage::{claim, class, volume};
 use crate::watch::Audit;
 
@@ -20,8 +23,17 @@ impl Cluster {
         items: Vec<T>,
         meanwhile: impl FnOnce(&mut Self),
     ) -> u64 {
-        let before = self.scheduler.audits().differences;
         let items = items.into_iter().map(|object| Change::upsert(object).into()).collect();
+        self.audit_changes(kind, items, meanwhile)
+    }
+
+    fn audit_changes(
+        &mut self,
+        kind: Kind,
+        items: Vec<ObjectChange>,
+        meanwhile: impl FnOnce(&mut Self),
+    ) -> u64 {
+        let before = self.scheduler.audits().differences;
         let page = Audit::Page { items, unreadable: Vec::new() };
         for audit in [Audit::Begin, page] {
             self.scheduler.observe(self.now, Event::Audit { kind, audit });
@@ -33,12 +45,17 @@ impl Cluster {
 
     /// Tells of one object, audits lists that have it, that have it otherwise, and that lack it.
     fn check_audit<T: Watched>(known: T, other: T, field: &str) {
-        let kind = T::change(Change::upsert(known.clone())).kind().unwrap();
+        let [known, other] = [known, other].map(|object| T::change(Change::upsert(object)));
+        Self::check_changes(known, other, field);
+    }
+
+    fn check_changes(known: ObjectChange, other: ObjectChange, field: &str) {
+        let kind = known.kind().unwrap();
         let mut cluster = Self::new();
-        cluster.scheduler.observe(cluster.now, Event::upsert(known.clone()));
-        let mut audit = |items: &[&T], differences: u64, field: &str| {
-            let items: Vec<T> = items.iter().map(|item| (*item).clone()).collect();
-            let found = cluster.audit_of(kind, items, |_| {});
+        cluster.scheduler.observe(cluster.now, Event::Object(known.clone()));
+        let mut audit = |items: &[&ObjectChange], differences: u64, field: &str| {
+            let items = items.iter().map(|item| (*item).clone()).collect();
+            let found = cluster.audit_changes(kind, items, |_| {});
             assert_eq!(found, differences, "{kind}");
             assert_eq!(cluster.last_field(), field, "{kind}");
         };
@@ -65,6 +82,27 @@ fn a_cache_that_is_right_stays_as_it_is() {
     cluster.see(&placed);
     assert_eq!(cluster.audit(&[waiting, placed], |_| {}), 0);
     assert_eq!(cluster.scheduler.audits().completed, 1);
+}
+
+#[test]
+fn a_rule_of_admission_whose_event_was_missed_is_mended() {
+    let check = |kind: Kind, known: Value, other: Value, field: &str| {
+        let [known, other] = [known, other].map(|mut object| {
+            let namespace = if kind.is_namespaced() { "shop" } else { "" };
+            object["metadata"] = json!({"name": "team", "namespace": namespace, "uid": "1"});
+            ObjectChange::from_json(Some(kind), &object.to_string()).unwrap()
+        });
+        Cluster::check_changes(known, other, field);
+    };
+    let pods = |count: u8| json!({"pods": count});
+    let quota = |hard, used| json!({"spec": {"hard": pods(hard)}, "status": {"used": pods(used)}});
+    check(Kind::ResourceQuota, quota(3, 3), quota(2, 3), "spec");
+    check(Kind::ResourceQuota, quota(3, 2), quota(3, 3), "status");
+    // An empty LimitRange looks like a quota.
+    let range = json!({"spec": {"limits": [{"type": "Container", "max": {"cpu": 1}}]}});
+    check(Kind::LimitRange, json!({}), range, "spec");
+    let binding = |action| json!({"spec": {"policyName": "a", "validationActions": [action]}});
+    check(Kind::ValidatingAdmissionPolicyBinding, binding("Audit"), binding("Deny"), "spec");
 }
 
 #[test]

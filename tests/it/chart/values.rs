@@ -213,7 +213,7 @@ fn the_audit_may_list_exactly_what_it_reads() {
             allowed.insert((rule["apiGroups"][0].as_str().unwrap(), resource.as_str().unwrap()));
         }
     }
-    let read = Kind::ALL.iter().filter(|kind| kind.need() != Need::Filed);
+    let read = Kind::WITH_LIST.iter().filter(|kind| kind.need() != Need::Filed);
     let rules = [("", "limitranges"), ("", "resourcequotas")];
     assert_eq!(allowed, read.map(|kind| (kind.group(), kind.plural())).chain(rules).collect());
 }

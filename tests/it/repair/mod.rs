@@ -1,5 +1,6 @@
 //! Databases on a real control plane end in three zones, and keep their quorums on the way.
 
+mod admission;
 pub mod quorums;
 mod restraint;
 pub mod rig;

@@ -5,7 +5,6 @@ use serde_json::Value;
 use super::flags::Flags;
 use super::{Permission, permissions};
 use crate::api::Kind;
-use crate::groups::ResourceKind;
 
 /// The permissions of repair with placeholders.
 const ROLES: &str = include_str!("../../../../config/overlays/repair/repair.yaml");
@@ -33,7 +32,7 @@ impl InstalledRepair {
         if self.dry_run {
             needed.retain(|permission| {
                 permission.resource == Kind::Move.plural()
-                    || ResourceKind::of_admission().any(|kind| *kind.plural == *permission.resource)
+                    || Kind::ADMISSION.iter().any(|kind| permission.resource == kind.plural())
             });
         } else if self.placeholder_namespace.is_some() {
             needed.extend(permissions(ROLES, "Role").into_iter().map(|permission| Permission {

@@ -4,8 +4,7 @@ use serde_json::json;
 
 use super::{add_budget, bring_back, crowded, is_eviction, usual};
 use crate::api::MovePhase::{Cancelled, Evicting, Failed, Proposed, Returning, Succeeded};
-use crate::api::admission::UNREAD;
-use crate::api::{CustomResource, Kind, MovePhase, ObjectChange};
+use crate::api::{Kind, MovePhase, ObjectChange};
 use crate::model::PodKey;
 use crate::placement::HOST;
 use crate::planted::{Bug, plant};
@@ -95,8 +94,9 @@ fn a_proposal_names_the_proof_that_is_missing() {
     assert_eq!(proposal(kept), ["budget"]);
 }
 
-fn see_custom(site: &mut Site, object: &serde_json::Value) {
-    site.see(Event::upsert(crate::api::from_value::<CustomResource>(object).unwrap()));
+fn see_quota(site: &mut Site, object: &serde_json::Value) {
+    let change = ObjectChange::from_json(Some(Kind::ResourceQuota), &object.to_string());
+    site.see(Event::Object(change.unwrap()));
 }
 
 #[test]
@@ -107,11 +107,11 @@ fn a_member_moves_only_while_its_quota_admits_the_next_pod() {
             "spec": {"hard": {"pods": hard}}, "status": {"used": {"pods": "3"}}})
     };
     let mut site = usual();
-    see_custom(&mut site, &quota("2"));
+    see_quota(&mut site, &quota("2"));
     site.pass(10 * MINUTE);
     assert_eq!(site.evicted(), [""; 0]);
 
-    see_custom(&mut site, &quota("3"));
+    see_quota(&mut site, &quota("3"));
     site.pass(3 * MINUTE);
     assert_eq!(site.evicted(), ["db-2"]);
 }
@@ -119,7 +119,7 @@ fn a_member_moves_only_while_its_quota_admits_the_next_pod() {
 #[test]
 fn a_move_is_only_proposed_while_quotas_cannot_be_listed() {
     let mut site = usual();
-    see_custom(&mut site, &json!({"kind": UNREAD, "metadata": {"name": "resourcequotas"}}));
+    site.see(Event::Unread { kind: Kind::ResourceQuota, is_unread: true });
     assert_eq!(proposal(site), ["admission"]);
 }
 
