@@ -1,10 +1,10 @@
 //! Tests of the plugin registry, and helpers for the tests of all plugins.
 
-pub mod preempted;
+pub(crate) mod preempted;
 
 use super::registry;
 use crate::config::Point;
-pub use crate::plugin::fixture;
+pub(crate) use crate::plugin::fixture;
 
 #[test]
 fn every_plugin_can_be_built_without_arguments_and_has_what_its_points_say() {

@@ -8,7 +8,7 @@ use crate::testing::PodBuilder;
 
 /// The result of preemption for a pod that fits on no node.
 #[derive(Debug, PartialEq)]
-pub struct Preempted {
+pub(crate) struct Preempted {
     /// The nodes with the names of their victims, the best one first.
     pub candidates: Vec<(String, Vec<String>)>,
     pub message: String,
@@ -16,7 +16,12 @@ pub struct Preempted {
 
 /// Runs the filters and preemption of a profile with this `base` for `pod`. `leaving` has the uids
 /// of pods that are being evicted.
-pub fn preempt(base: Base, pod: PodBuilder, snapshot: &Snapshot, leaving: &[&str]) -> Preempted {
+pub(crate) fn preempt(
+    base: Base,
+    pod: PodBuilder,
+    snapshot: &Snapshot,
+    leaving: &[&str],
+) -> Preempted {
     let registry = registry();
     let profile = Profile { base: Some(base), ..Profile::default() };
     let file = SchedulerConfiguration { profiles: vec![profile], ..Default::default() };

@@ -9,13 +9,13 @@ use crate::scheduler::Event;
 use crate::testing::PodBuilder;
 
 /// The role is `master` or `replica`, and empty until the pod runs.
-pub fn patroni(ordinal: u32, role: &str) -> PodBuilder {
+pub(crate) fn patroni(ordinal: u32, role: &str) -> PodBuilder {
     let labels = [("application", "spilo"), ("cluster-name", "db"), ("spilo-role", role)];
     labelled(ordinal, &labels[..if role.is_empty() { 2 } else { 3 }])
 }
 
 /// Takes the same roles as [`patroni`].
-pub fn cloudnative_pg(ordinal: u32, role: &str) -> PodBuilder {
+pub(crate) fn cloudnative_pg(ordinal: u32, role: &str) -> PodBuilder {
     let name = format!("db-{ordinal}");
     let labels = [
         ("cnpg.io/cluster", "db"),
@@ -29,7 +29,7 @@ pub fn cloudnative_pg(ordinal: u32, role: &str) -> PodBuilder {
     })
 }
 
-pub fn labelled(ordinal: u32, labels: &[(&str, &str)]) -> PodBuilder {
+pub(crate) fn labelled(ordinal: u32, labels: &[(&str, &str)]) -> PodBuilder {
     member(ordinal).claim(&format!("data-{ordinal}")).labels(labels)
 }
 

@@ -16,7 +16,7 @@ use crate::testing::pod;
 use crate::testing::storage::claim;
 
 /// Adds one extender for each list of managed resources.
-pub fn extend(mut site: Site, managed: &[Value]) -> Site {
+pub(crate) fn extend(mut site: Site, managed: &[Value]) -> Site {
     let entry =
         |list| json!({"urlPrefix": "http://x", "filterVerb": "f", "managedResources": list});
     let extenders = managed.iter().map(entry).collect();

@@ -10,7 +10,7 @@ use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::Event;
 
 #[derive(Default)]
-pub struct Neighbours {
+pub(crate) struct Neighbours {
     /// The pods that are being stopped, each with its uid and the time of its end.
     stopping: BTreeMap<PodKey, (Str, Instant)>,
     stopped: u64,
@@ -98,7 +98,7 @@ impl Site {
 }
 
 /// What kube-scheduler writes to a pod for which it finds no node.
-pub fn unschedulable() -> api::PodCondition {
+pub(crate) fn unschedulable() -> api::PodCondition {
     api::PodCondition {
         type_: "PodScheduled".into(),
         status: "False".into(),

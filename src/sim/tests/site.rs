@@ -24,12 +24,12 @@ use crate::snapshot::ExtenderAnswer;
 use crate::testing::storage::{claim, class, volume};
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
-pub const MINUTE: Duration = Duration::from_secs(60);
-pub const HOLDS: &str = "quorate-holds";
+pub(crate) const MINUTE: Duration = Duration::from_secs(60);
+pub(crate) const HOLDS: &str = "quorate-holds";
 /// The date at which a site starts.
-pub const START_SECONDS: i64 = 1_800_000_000;
+pub(crate) const START_SECONDS: i64 = 1_800_000_000;
 
-pub struct Site {
+pub(crate) struct Site {
     pub api: ApiServer,
     /// Calls that match get no answer and have no effect. They are kept in `lost`.
     pub loses: fn(&Op) -> bool,
@@ -63,14 +63,14 @@ pub struct Site {
 }
 
 /// A node whose zone is the first letter of its name.
-pub fn host(name: &str, cpus: &str) -> NodeBuilder {
+pub(crate) fn host(name: &str, cpus: &str) -> NodeBuilder {
     node(name)
         .labels(&[(HOST, name), (ZONE, &name[..1])])
         .allocatable(&[("cpu", cpus), ("pods", "50")])
 }
 
 /// A member of the etcd `db` that asks for two CPUs.
-pub fn member(ordinal: u32) -> PodBuilder {
+pub(crate) fn member(ordinal: u32) -> PodBuilder {
     let labels = [
         ("app.kubernetes.io/name", "etcd"),
         ("app.kubernetes.io/component", "etcd"),
@@ -85,12 +85,12 @@ pub fn member(ordinal: u32) -> PodBuilder {
 }
 
 /// A stateless pod of one CPU.
-pub fn web(name: &str, node: &str) -> PodBuilder {
+pub(crate) fn web(name: &str, node: &str) -> PodBuilder {
     let pod = pod(name).namespace("web").labels(&[("app", "web")]).owner("ReplicaSet", "web");
     ready(pod.scheduler_name(api::DEFAULT_SCHEDULER).requests(&[("cpu", "1")]).on(node), true)
 }
 
-pub fn ready(pod: PodBuilder, is_ready: bool) -> PodBuilder {
+pub(crate) fn ready(pod: PodBuilder, is_ready: bool) -> PodBuilder {
     let status = if is_ready { "True" } else { "False" };
     let condition = json!([{"type": "Ready", "status": status}]);
     pod.with(|pod| pod.status.conditions = serde_json::from_value(condition).unwrap())

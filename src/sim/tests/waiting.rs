@@ -14,7 +14,7 @@ use crate::testing::{PodBuilder, pod};
 const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
 
 /// Members run on `a1` and `b1`, with zonal disks or with disks that all zones reach.
-pub fn two_members(repair: Option<RepairSettings>, is_zonal: bool) -> Site {
+pub(crate) fn two_members(repair: Option<RepairSettings>, is_zonal: bool) -> Site {
     let mut site = Site::new(repair);
     for (ordinal, node) in [(0, "a1"), (1, "b1")] {
         site.add_volume(ordinal, &[&node[..1]][..usize::from(is_zonal)]);
@@ -28,12 +28,12 @@ fn running(ordinal: u32, node: &str, is_ready: bool) -> PodBuilder {
     ready(member(ordinal).claim(&format!("data-{ordinal}")).on(node), is_ready)
 }
 
-pub fn third() -> PodBuilder {
+pub(crate) fn third() -> PodBuilder {
     member(2).claim("data-2")
 }
 
 /// Adds the node `c1`, which two pods fill.
-pub fn fill_zone_c(site: &mut Site, change: impl Fn(PodBuilder) -> PodBuilder) {
+pub(crate) fn fill_zone_c(site: &mut Site, change: impl Fn(PodBuilder) -> PodBuilder) {
     site.add_node(host("c1", "2"));
     for name in ["web-1", "web-2"] {
         site.set(change(web(name, "c1")));
@@ -45,7 +45,7 @@ fn immovable(pod: PodBuilder) -> PodBuilder {
 }
 
 /// Creates the third member. Returns the whole minutes until it has a node, at most an hour.
-pub fn minutes_waited(site: &mut Site) -> u32 {
+pub(crate) fn minutes_waited(site: &mut Site) -> u32 {
     site.set(third());
     // Victims take a few seconds to end.
     site.pass(MINUTE / 6);
@@ -58,7 +58,7 @@ pub fn minutes_waited(site: &mut Site) -> u32 {
     (0..=60).find(has_node).unwrap()
 }
 
-pub fn expect_zone_c(site: &mut Site) {
+pub(crate) fn expect_zone_c(site: &mut Site) {
     let zones = json!([{"matchLabelExpressions": [{"key": ZONE, "values": ["a", "b", "c"]}]}]);
     let class = class("disks", "example.com")
         .with(|class| class.allowed_topologies = serde_json::from_value(zones).unwrap());

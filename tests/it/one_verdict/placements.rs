@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 const HOST: &str = "kubernetes.io/hostname";
 
-pub struct Placement {
+pub(crate) struct Placement {
     /// The first letter is the zone.
     pub hosts: Vec<String>,
     /// The hosts that need one power feed.
@@ -23,14 +23,14 @@ pub struct Placement {
 
 /// Each needs a majority, but Quorate can only guess that of the one named `plain`. The one named
 /// `client` also needs the `etcd` of its namespace.
-pub struct Database {
+pub(crate) struct Database {
     pub namespace: String,
     pub name: &'static str,
     hosts: Vec<String>,
 }
 
 impl Placement {
-    pub fn draw(seed: u64) -> Self {
+    pub(crate) fn draw(seed: u64) -> Self {
         let random = &mut ChaCha8Rng::seed_from_u64(seed);
         let zones = "abcde"[..*[2, 3, 3, 4, 5].choose(random).unwrap()].chars();
         let hosts: Vec<String> =
@@ -54,17 +54,17 @@ impl Placement {
 
     /// The zones and the feed as `what-if lose` names them, with their hosts. No database has two
     /// members on one host.
-    pub fn domains(&self) -> impl Iterator<Item = (String, &[String])> {
+    pub(crate) fn domains(&self) -> impl Iterator<Item = (String, &[String])> {
         let zones = self.hosts.chunks(3).map(|zone| (format!("zone={}", &zone[0][..1]), zone));
         zones.chain([("feed".to_owned(), &self.feed[..])])
     }
 
     /// The databases that one domain stops. With `may`, also those for which that is only guessed.
-    pub fn stopped(&self, may: bool) -> BTreeSet<String> {
+    pub(crate) fn stopped(&self, may: bool) -> BTreeSet<String> {
         self.domains().flat_map(|(_, lost)| self.stopped_by(lost, may)).collect()
     }
 
-    pub fn stopped_by(&self, lost: &[String], may: bool) -> BTreeSet<String> {
+    pub(crate) fn stopped_by(&self, lost: &[String], may: bool) -> BTreeSet<String> {
         let is_short = |database: &Database| {
             let left = database.hosts.iter().filter(|host| !lost.contains(host)).count();
             left == 0 || (2 * left < database.hosts.len() && (may || database.name != "plain"))
@@ -77,12 +77,12 @@ impl Placement {
         stopped.map(|Database { namespace, name, .. }| format!("{namespace}/{name}")).collect()
     }
 
-    pub fn infrastructure(&self) -> Value {
+    pub(crate) fn infrastructure(&self) -> Value {
         json!({"domains": [{"name": "feed"}], "hosts": [{"nodes": self.feed, "on": ["feed"]}]})
     }
 
     /// The nodes, and a StorageClass.
-    pub fn empty_cluster(&self) -> Vec<Value> {
+    pub(crate) fn empty_cluster(&self) -> Vec<Value> {
         let nodes = self.hosts.iter().map(|name| {
             let labels = json!({HOST: name, "topology.kubernetes.io/zone": name[..1]});
             json!({
@@ -97,7 +97,7 @@ impl Placement {
         nodes.chain([class]).collect()
     }
 
-    pub fn dump(&self) -> Vec<Value> {
+    pub(crate) fn dump(&self) -> Vec<Value> {
         let databases =
             self.databases.iter().flat_map(|db| [db.manifests(), db.members()].concat());
         self.empty_cluster().into_iter().chain(databases).collect()
@@ -105,7 +105,7 @@ impl Placement {
 }
 
 impl Database {
-    pub fn manifests(&self) -> Vec<Value> {
+    pub(crate) fn manifests(&self) -> Vec<Value> {
         let selector = json!({"matchLabels": {"set": self.name}});
         let set = json!({
             "replicas": self.hosts.len(), "selector": selector, "podManagementPolicy": "Parallel",

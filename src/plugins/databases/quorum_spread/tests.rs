@@ -20,7 +20,7 @@ fn member(name: &str) -> PodBuilder {
     pod(name).labels(&[("app", "db"), ("cluster", "pg")])
 }
 
-pub fn known(mut snapshot: Snapshot) -> Snapshot {
+pub(crate) fn known(mut snapshot: Snapshot) -> Snapshot {
     let preset = crate::testing::preset(PART);
     snapshot.set_catalogue(Some(Catalogue::new(&[preset]).unwrap()));
     snapshot

@@ -6,14 +6,14 @@ use std::time::Duration;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 
-pub const MEMBERS: usize = 3;
-pub const MEMBER_CPUS: usize = 2;
+pub(crate) const MEMBERS: usize = 3;
+pub(crate) const MEMBER_CPUS: usize = 2;
 /// The taint of a pool that no member can use.
-pub const POOL: &str = "spot";
+pub(crate) const POOL: &str = "spot";
 /// The databases of a burst have 201 members.
 const BURST: usize = 67;
 
-pub struct Day {
+pub(crate) struct Day {
     pub seed: u64,
     /// The name of each node starts with its zone.
     pub nodes: Vec<String>,
@@ -32,7 +32,7 @@ pub struct Day {
     pub pool: Vec<(Range<Duration>, String)>,
 }
 
-pub struct Database {
+pub(crate) struct Database {
     pub created: Duration,
     pub starts_in_order: bool,
     /// A restore creates the pods first, and their StatefulSet after this time.
@@ -42,7 +42,7 @@ pub struct Database {
 }
 
 #[derive(Debug)]
-pub struct Trouble {
+pub(crate) struct Trouble {
     pub time: Range<Duration>,
     /// Whether it is a webhook for new pods, and not the whole API server.
     pub is_webhook: bool,

@@ -35,7 +35,7 @@ const WEBHOOK_FAILED: u16 = 424;
 
 /// How a member ends its day.
 #[derive(Clone, Default)]
-pub struct Fate {
+pub(crate) struct Fate {
     /// The zone of the first node for which its volume was ordered.
     pub zone: Option<char>,
     pub is_bound: bool,
@@ -43,7 +43,7 @@ pub struct Fate {
     pub was_hasty: bool,
 }
 
-pub struct World<'a> {
+pub(crate) struct World<'a> {
     day: &'a Day,
     api: ApiServer,
     /// kube-scheduler comes first. Each has the time of its next turn.

@@ -8,7 +8,7 @@ mod new_volumes;
 mod own_pods;
 mod passing;
 mod retrying;
-pub mod rivals;
+pub(crate) mod rivals;
 mod slow_volumes;
 mod starting;
 mod turns;
@@ -26,7 +26,7 @@ use crate::scheduler::{Event, Op, Outcome, Reply};
 use crate::testing::storage::{claim, volume};
 use crate::testing::{PodBuilder, pod};
 
-pub const SECOND: Duration = Duration::from_secs(1);
+pub(crate) const SECOND: Duration = Duration::from_secs(1);
 const NODES: [&str; 3] = ["a1", "b1", "c1"];
 
 /// Three nodes of 4 CPUs. Applications fill what the `members` leave, and 50 more are pending.
@@ -51,12 +51,12 @@ fn preempting(refuses: fn(&Op) -> bool) -> Site {
     site
 }
 
-pub fn with_disk(ordinal: u32) -> PodBuilder {
+pub(crate) fn with_disk(ordinal: u32) -> PodBuilder {
     member(ordinal).claim(&format!("data-{ordinal}"))
 }
 
 /// Each member has a local disk on a full node.
-pub fn local_disks() -> Site {
+pub(crate) fn local_disks() -> Site {
     full(|site| {
         for (ordinal, node) in (0..).zip(NODES) {
             let name = format!("data-{ordinal}");
@@ -69,7 +69,7 @@ pub fn local_disks() -> Site {
 }
 
 /// Each hold as `member node purpose`, with the node that is nominated for it.
-pub fn holds(site: &Site) -> Vec<String> {
+pub(crate) fn holds(site: &Site) -> Vec<String> {
     let pods = site.api.pods().filter(|pod| pod.metadata.namespace == HOLDS);
     let mut holds: Vec<String> = pods
         .map(|pod| {
@@ -81,7 +81,7 @@ pub fn holds(site: &Site) -> Vec<String> {
     holds
 }
 
-pub fn events<'a>(site: &'a Site, reason: &str) -> Vec<&'a str> {
+pub(crate) fn events<'a>(site: &'a Site, reason: &str) -> Vec<&'a str> {
     let texts = site.calls.iter().filter_map(|op| match op {
         Op::Record { note } if note.reason == reason => Some(&*note.text),
         _ => None,
@@ -93,7 +93,7 @@ fn bound(site: &Site) -> usize {
     (0..3).filter(|ordinal| !site.node_of(&format!("db-{ordinal}")).is_empty()).count()
 }
 
-pub fn is_creation(op: &Op) -> bool {
+pub(crate) fn is_creation(op: &Op) -> bool {
     matches!(op, Op::CreateHold { .. })
 }
 

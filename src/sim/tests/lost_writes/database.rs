@@ -8,7 +8,7 @@ use crate::model::Instant;
 /// Members that become ready within this time of each other choose the most current one.
 const ELECTION: Duration = Duration::from_secs(10);
 
-pub struct Database {
+pub(crate) struct Database {
     /// The number of the last write that each member has.
     positions: Vec<u64>,
     /// The number of the last write that a primary has acknowledged.

@@ -7,10 +7,10 @@ use rand::rngs::ChaCha8Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
 
-pub const MEMBER_CPUS: u32 = 2;
+pub(crate) const MEMBER_CPUS: u32 = 2;
 
 #[derive(Debug)]
-pub struct Day {
+pub(crate) struct Day {
     /// Each host's name, which starts with its zone, and its CPUs. Members begin on them in turn.
     pub hosts: Vec<(String, u32)>,
     /// How long each member needs from its binding until it is ready.
@@ -27,7 +27,7 @@ pub struct Day {
 
 /// What creates the pods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Controller {
+pub(crate) enum Controller {
     /// A StatefulSet of Patroni, with its `podManagementPolicy`.
     Parallel,
     OrderedReady,
@@ -35,7 +35,7 @@ pub enum Controller {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub enum Failure {
+pub(crate) enum Failure {
     Deletion,
     Crash,
     /// The host loses power for so long.
@@ -44,7 +44,7 @@ pub enum Failure {
 
 /// Hosts and members are given by their positions.
 #[derive(Clone, Copy, Debug)]
-pub enum Happening {
+pub(crate) enum Happening {
     /// Cordons a host and evicts its members. With a budget, only while all others are ready.
     Drain {
         host: usize,

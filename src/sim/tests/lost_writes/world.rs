@@ -35,7 +35,7 @@ const CALM_AFTER: Duration = Duration::from_secs(15);
 const RECOVERS_WITHIN: Duration = Duration::from_secs(40 * 60);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Strategy {
+pub(crate) enum Strategy {
     /// Its pods keep the soft rule.
     Quorate,
     /// Quorate, which is stopped on some days. Nothing stops the rivals.
@@ -46,7 +46,7 @@ pub enum Strategy {
 }
 
 #[derive(Default)]
-pub struct Played {
+pub(crate) struct Played {
     pub has_lost_writes: bool,
     /// The scheduler has kept a member from a node on which it fitted.
     pub has_waited: bool,
@@ -55,7 +55,7 @@ pub struct Played {
     pub log: Vec<String>,
 }
 
-pub struct World<'a> {
+pub(crate) struct World<'a> {
     pub day: &'a Day,
     pub site: Site,
     pub hosts: Vec<Host>,
@@ -73,7 +73,7 @@ pub struct World<'a> {
 }
 
 #[derive(Default)]
-pub struct Host {
+pub(crate) struct Host {
     is_on: bool,
     switched: Instant,
     pub cordoned: Option<Timestamp>,
@@ -84,7 +84,7 @@ pub struct Host {
 
 /// What has happened to the present pod of a member.
 #[derive(Default)]
-pub struct Life {
+pub(crate) struct Life {
     pub host: Option<usize>,
     ready_at: Option<Instant>,
     gone_at: Option<Instant>,

@@ -19,7 +19,7 @@ type Change = fn(PodBuilder) -> PodBuilder;
 const DAY: u32 = 24 * 60;
 
 /// Two of three members are in zone a, and zone c is empty. All zones reach their disks.
-pub fn crowded(settings: RepairSettings, change: Change) -> Site {
+pub(crate) fn crowded(settings: RepairSettings, change: Change) -> Site {
     let mut site = Site::new(Some(settings));
     site.add_node(host("c1", "2"));
     for (ordinal, node) in [(0, "a1"), (1, "b1"), (2, "a2")] {
@@ -29,12 +29,12 @@ pub fn crowded(settings: RepairSettings, change: Change) -> Site {
     site
 }
 
-pub fn usual() -> Site {
+pub(crate) fn usual() -> Site {
     crowded(RepairSettings::default(), |pod| pod)
 }
 
 /// The StatefulSet creates the third member again, and it becomes ready. Returns its node.
-pub fn bring_back(site: &mut Site) -> String {
+pub(crate) fn bring_back(site: &mut Site) -> String {
     site.set(third().uid("successor"));
     site.pass(MINUTE / 60);
     let node = site.node_of("db-2");
@@ -51,7 +51,7 @@ fn with_empty_dir(pod: PodBuilder, name: &str) -> PodBuilder {
     pod.volume(api::Volume { name: name.into(), empty_dir: Some(Present), ..Default::default() })
 }
 
-pub fn add_budget(site: &mut Site, namespace: &str, unavailable: u32) {
+pub(crate) fn add_budget(site: &mut Site, namespace: &str, unavailable: u32) {
     let budget = json!({
         "metadata": {"name": "all", "namespace": namespace},
         "spec": {"selector": {}, "maxUnavailable": unavailable},
@@ -59,7 +59,7 @@ pub fn add_budget(site: &mut Site, namespace: &str, unavailable: u32) {
     site.see_json(Some(Kind::PodDisruptionBudget), budget);
 }
 
-pub fn is_eviction(op: &Op) -> bool {
+pub(crate) fn is_eviction(op: &Op) -> bool {
     matches!(op, Op::Evict { .. })
 }
 

@@ -17,15 +17,15 @@ use crate::sim::timeline::script::{Script, Scripted};
 use crate::sim::timeline::world::backdate;
 use crate::snapshot::Snapshot;
 
-pub const NAMESPACE: &str = "shop";
-pub const INSTANCE: &str = "app.kubernetes.io/instance";
-pub const MEMBERS: usize = 3;
+pub(crate) const NAMESPACE: &str = "shop";
+pub(crate) const INSTANCE: &str = "app.kubernetes.io/instance";
+pub(crate) const MEMBERS: usize = 3;
 /// The taint and the label of a pool for jobs. Only the taint keeps members away from it.
-pub const BATCH: &str = "batch";
+pub(crate) const BATCH: &str = "batch";
 
 /// All times are in seconds.
 #[derive(Clone, Debug)]
-pub struct Case {
+pub(crate) struct Case {
     pub groups: Vec<Group>,
     pub databases: Vec<Database>,
     pub applications: Vec<Application>,
@@ -43,7 +43,7 @@ pub struct Case {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub(crate) enum Kind {
     /// Cluster Autoscaler, whose groups show as MachineDeployments.
     ClusterApi,
     /// Cluster Autoscaler, whose groups only a cloud knows.
@@ -52,7 +52,7 @@ pub enum Kind {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
+pub(crate) enum Mode {
     Quorate,
     Required,
     /// kube-scheduler with required anti-affinity.
@@ -62,7 +62,7 @@ pub enum Mode {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct Group {
+pub(crate) struct Group {
     /// One letter for each zone.
     pub zones: &'static str,
     pub nodes: usize,
@@ -77,7 +77,7 @@ pub struct Group {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Flaw {
+pub(crate) enum Flaw {
     SoldOut,
     /// Its annotations do not name its zone.
     NoLabel,
@@ -86,7 +86,7 @@ pub enum Flaw {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct Database {
+pub(crate) struct Database {
     pub at: u64,
     pub cpu: u32,
     /// `zonal`, `network` or `local`.
@@ -98,7 +98,7 @@ pub struct Database {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct Application {
+pub(crate) struct Application {
     pub at: u64,
     pub until: Option<u64>,
     pub cpu: u32,
@@ -107,7 +107,7 @@ pub struct Application {
     pub is_batch: bool,
 }
 
-pub const DB: Database = Database {
+pub(crate) const DB: Database = Database {
     at: 2,
     cpu: 3,
     disk: "zonal",
@@ -115,10 +115,10 @@ pub const DB: Database = Database {
     is_parallel: false,
     is_spread: false,
 };
-pub const WEB: Application =
+pub(crate) const WEB: Application =
     Application { at: 1, until: None, cpu: 1, replicas: 1, zone: None, is_batch: false };
 
-pub fn case(groups: &[Group], databases: &[Database]) -> Case {
+pub(crate) fn case(groups: &[Group], databases: &[Database]) -> Case {
     let has_one_zone = groups.iter().all(|group| group.zones == "a");
     Case {
         groups: groups.to_vec(),
@@ -135,16 +135,16 @@ pub fn case(groups: &[Group], databases: &[Database]) -> Case {
     }
 }
 
-pub fn group(zones: &'static str, nodes: usize, cpu: u32) -> Group {
+pub(crate) fn group(zones: &'static str, nodes: usize, cpu: u32) -> Group {
     Group { zones, nodes, full: 0, cpu, min: nodes, max: 9, start: 60, flaw: None, is_batch: false }
 }
 
 /// A group with one node, which has no room.
-pub fn full(zone: &'static str, cpu: u32) -> Group {
+pub(crate) fn full(zone: &'static str, cpu: u32) -> Group {
     Group { full: 1, ..group(zone, 1, cpu) }
 }
 
-pub fn instant(seconds: u64) -> Instant {
+pub(crate) fn instant(seconds: u64) -> Instant {
     Instant::default().plus(Duration::from_secs(seconds))
 }
 
@@ -327,7 +327,7 @@ impl Application {
     }
 }
 
-pub fn pod_spec(image: &str, cpu: u32) -> Value {
+pub(crate) fn pod_spec(image: &str, cpu: u32) -> Value {
     json!({
         "nodeSelector": {"pool": "data"},
         "tolerations": [{"key": "pool", "value": "data"}],
@@ -338,7 +338,7 @@ pub fn pod_spec(image: &str, cpu: u32) -> Value {
     })
 }
 
-pub fn namespaced(version: &str, kind: &str, name: &str, spec: Value) -> Value {
+pub(crate) fn namespaced(version: &str, kind: &str, name: &str, spec: Value) -> Value {
     let mut object = object(version, kind, name, spec);
     object["metadata"]["namespace"] = json!(NAMESPACE);
     object

@@ -24,7 +24,7 @@ const AFTERMATH_SECONDS: u64 = 1_800;
 
 /// What has happened. All times are in seconds.
 #[derive(Debug, Default)]
-pub struct Played {
+pub(crate) struct Played {
     pub databases: Vec<Fate>,
     /// The machines that each group has ordered.
     pub orders: Vec<usize>,
@@ -45,7 +45,7 @@ pub struct Played {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Fate {
+pub(crate) struct Fate {
     /// Just before its deletion, all members are ready and apart.
     pub is_safe: bool,
     pub safe_after: Option<u64>,

@@ -6,7 +6,7 @@ use crate::model::PodKey;
 use crate::sim::timeline::world::World;
 
 #[derive(Clone, Copy, Debug)]
-pub enum Trouble {
+pub(crate) enum Trouble {
     /// The machine of the first member goes off for good, and its Node stays.
     DeadNode { at: u64 },
     /// No group may grow or shrink at first, so members share the few nodes.
