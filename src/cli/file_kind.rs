@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::config;
-use crate::model::decode_file;
+use crate::model::{decode_text, skimmed};
 
 /// Only this much of a file is parsed, because a dump can have gigabytes.
 const START_BYTES: u64 = 64 << 10;
@@ -30,11 +30,11 @@ impl FileKind {
     pub(crate) fn of(path: &Path) -> Option<Self> {
         let mut bytes = Vec::new();
         let file = path.is_file().then(|| File::open(path))?.ok()?;
-        file.take(START_BYTES).read_to_end(&mut bytes).ok()?;
+        skimmed(file).take(START_BYTES).read_to_end(&mut bytes).ok()?;
         if bytes.len() as u64 == START_BYTES {
             bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n')?);
         }
-        let text = decode_file(bytes).ok()?;
+        let text = decode_text(bytes).ok()?;
         let first_line: Value = serde_json::from_str(text.lines().next()?).unwrap_or_default();
         if first_line["schema"].as_str().is_some_and(|it| it.starts_with("quorate.dev/recording/"))
         {

@@ -1,7 +1,6 @@
 //! `--presets`: reads the preset files of the user.
 
 use std::fs::{self, File};
-use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
@@ -9,6 +8,7 @@ use anyhow::{Context, bail};
 
 use crate::framework::Registry;
 use crate::groups::{Preset, Presets};
+use crate::model::read_limited;
 
 /// The built-in presets have a few kilobytes.
 const FILE_BYTES_MAX: u64 = 1 << 20;
@@ -68,12 +68,7 @@ fn files(path: &Path) -> anyhow::Result<Vec<PathBuf>> {
 }
 
 fn read(file: &Path) -> anyhow::Result<(Preset, String)> {
-    let mut text = String::new();
-    File::open(file)?.take(FILE_BYTES_MAX + 1).read_to_string(&mut text)?;
-    if text.len() as u64 > FILE_BYTES_MAX {
-        bail!("the file is larger than {FILE_BYTES_MAX} bytes");
-    }
-
+    let text = read_limited(File::open(file)?, FILE_BYTES_MAX)?;
     let name = file.file_stem().unwrap_or_default().to_string_lossy();
     let preset = Preset::parse(&name, &text)?;
     if preset.name.is_empty() {

@@ -10,10 +10,14 @@ use serde::Serialize;
 
 use super::{FOUND, Format, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
+use crate::model::read_streamed;
 use crate::scheduler::recording::{self, Reader, Replay};
 
 /// The schema of the output (`docs/reference/json.md`).
 const SCHEMA: &str = "quorate.dev/replay/v1";
+
+/// The maximum size of a recording that is decoded as a whole, as for a dump.
+const DECODED_BYTES_MAX: u64 = 4 << 30;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ReplayArgs {
@@ -50,7 +54,7 @@ pub(crate) fn run(args: &ReplayArgs, registry: &Registry) -> anyhow::Result<Exit
 }
 
 fn replay(args: &ReplayArgs, registry: &Registry) -> anyhow::Result<ReplayReport> {
-    let input = BufReader::new(File::open(&args.file)?);
+    let input = read_streamed(BufReader::new(File::open(&args.file)?), DECODED_BYTES_MAX)?;
     let (header, reader) = Reader::open(input)?;
     let presets = reader.presets()?.unwrap_or_else(|| registry.presets().clone());
     let registry = &registry.with_presets(presets);

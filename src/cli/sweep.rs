@@ -59,14 +59,8 @@ pub(super) fn merge(files: &[PathBuf], output: (Format, bool)) -> anyhow::Result
 fn read_shards(file: &Path) -> anyhow::Result<Vec<ShardReport>> {
     let source: Box<dyn Read> =
         if file == Path::new("-") { Box::new(stdin()) } else { Box::new(File::open(file)?) };
-    let mut bytes = Vec::new();
-    source.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
-    ensure!(bytes.len() as u64 <= FILE_BYTES_MAX, "larger than {} MiB", FILE_BYTES_MAX >> 20);
-
-    let text = crate::model::decode_file(bytes)?;
-    // Each of several joined files may start with a byte order mark.
-    let lines = text.lines().map(|line| line.trim_start_matches('\u{feff}'));
-    let lines = lines.zip(1..).filter(|(line, _)| line.starts_with('{'));
+    let text = crate::model::read_limited(source, FILE_BYTES_MAX)?;
+    let lines = text.lines().zip(1..).filter(|(line, _)| line.starts_with('{'));
     let parse = |(line, number): (&str, u64)| {
         let expected = || format!("line {number}: expected the output of `simulate --shard`");
         serde_json::from_str(line).with_context(expected)

@@ -42,9 +42,7 @@ pub(crate) const TEXT_BYTES_MAX: usize = 1 << 20;
 /// Reads the text of a file, or of the configuration in a ConfigMap. Stops when it is too long.
 pub(crate) fn read(source: impl Read) -> io::Result<String> {
     // In UTF-16, a text takes up to twice as many bytes.
-    let mut bytes = Vec::new();
-    source.take(2 * TEXT_BYTES_MAX as u64 + 2).read_to_end(&mut bytes)?;
-    let text = crate::model::decode_file(bytes)?;
+    let text = crate::model::read_limited(source, 2 * TEXT_BYTES_MAX as u64 + 2)?;
     let document = decode::parse_yaml(&text).unwrap_or_default();
     match in_config_map(&document)[..] {
         [] => Ok(text),

@@ -22,7 +22,9 @@ mod version;
 use arcstr::ArcStr;
 pub(crate) use decode::null_as_default;
 pub(crate) use duration::GoDuration;
-pub(crate) use encoding::{decode_file, decode_text, first_nul};
+pub(crate) use encoding::{
+    NotText, decode_text, has_word, read_limited, read_streamed, require_text, skimmed,
+};
 pub use ids::PodKey;
 pub use instant::Instant;
 pub(crate) use instant::later;

@@ -15,7 +15,7 @@ pub(crate) use self::files::{Files, read_files};
 pub(crate) use self::manifests::{ManifestOptions, read_manifests};
 use self::sources::{Opened, is_bulk, is_hidden, list_files};
 use crate::api::decode::{Conflict, DecodeError, DumpFile, Objects, decode_dump};
-use crate::model::{Str, all_of, counted, decode_file};
+use crate::model::{NotText, Str, all_of, counted, read_limited};
 
 /// The maximum size of a file: enough for 250,000 pods of 16 KiB, as kubectl prints them.
 const FILE_BYTES_MAX: u64 = 4 << 30;
@@ -45,8 +45,8 @@ pub enum InputError {
     Read { path: PathBuf, source: io::Error },
     #[error("{path}: larger than {bytes_max} bytes", path = .path.display())]
     TooLarge { path: PathBuf, bytes_max: u64 },
-    #[error("{path}: not UTF-8 text (byte {offset})", path = .path.display())]
-    NotText { path: PathBuf, offset: usize },
+    #[error("{path}: {source}", path = .path.display())]
+    NotText { path: PathBuf, source: NotText },
     #[error("{path}: {source}", path = .path.display())]
     Decode { path: PathBuf, source: Box<DecodeError> },
     /// Two files define one object; the error names both.
@@ -142,12 +142,7 @@ pub(crate) fn read_text(path: &Path) -> Result<String, InputError> {
 
 /// The text of a file that a person writes. It stops at a limit, so that endless input is an error.
 pub(crate) fn read_small_file(path: &Path) -> io::Result<String> {
-    let mut bytes = Vec::new();
-    File::open(path)?.take(SMALL_FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 > SMALL_FILE_BYTES_MAX {
-        return Err(io::Error::other(format!("larger than {SMALL_FILE_BYTES_MAX} bytes")));
-    }
-    decode_file(bytes)
+    read_limited(File::open(path)?, SMALL_FILE_BYTES_MAX)
 }
 
 impl<'a> Reader<'a> {

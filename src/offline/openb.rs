@@ -17,7 +17,7 @@ use crate::api::{
 };
 use crate::model::{
     CPU, MEMORY, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, PODS, Quantity, Str,
-    quoted,
+    quoted, read_limited,
 };
 
 /// Thousandths of a GPU.
@@ -28,6 +28,9 @@ pub(crate) const GPU_MODEL_LABEL: &str = "alibabacloud.com/gpu-card-model";
 const NODE_COLUMNS: [&str; 4] = ["sn", "cpu_milli", "memory_mib", "gpu"];
 const POD_COLUMNS: [&str; 6] =
     ["name", "cpu_milli", "memory_mib", "num_gpu", "gpu_milli", "creation_time"];
+
+/// Enough for millions of pods. The published files have less than a megabyte.
+const FILE_BYTES_MAX: u64 = 1 << 30;
 
 /// The default maximum number of pods of a kubelet.
 const PODS_PER_NODE: i64 = 110;
@@ -80,12 +83,14 @@ struct CsvRow<'a> {
 
 /// The nodes of the trace.
 pub(crate) fn read_nodes(path: &Path) -> Result<Vec<api::Node>, TraceError> {
-    nodes(open(path)?).map_err(|source| TraceError::Table { path: path.to_owned(), source })
+    nodes(text_of(path)?.as_bytes())
+        .map_err(|source| TraceError::Table { path: path.to_owned(), source })
 }
 
 /// The pods of the trace, in the order in which they were created.
 pub(crate) fn read_pods(path: &Path) -> Result<Vec<api::Pod>, TraceError> {
-    pods(open(path)?).map_err(|source| TraceError::Table { path: path.to_owned(), source })
+    pods(text_of(path)?.as_bytes())
+        .map_err(|source| TraceError::Table { path: path.to_owned(), source })
 }
 
 /// The nodes of a text.
@@ -119,8 +124,10 @@ pub fn pods(text: impl Read) -> Result<Vec<api::Pod>, TableError> {
     Ok(rows.into_iter().map(pod).collect())
 }
 
-fn open(path: &Path) -> Result<File, TraceError> {
-    File::open(path).map_err(|source| TraceError::Open { path: path.to_owned(), source })
+fn text_of(path: &Path) -> Result<String, TraceError> {
+    File::open(path)
+        .and_then(|file| read_limited(file, FILE_BYTES_MAX))
+        .map_err(|source| TraceError::Open { path: path.to_owned(), source })
 }
 
 fn rows<T>(

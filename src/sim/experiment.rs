@@ -5,7 +5,6 @@ mod taints;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -268,10 +267,9 @@ pub(super) fn within(
 
 /// Reads the text of an experiment or a timeline.
 pub(super) fn read_document(file: &Path) -> Result<String, ExperimentError> {
-    let mut bytes = Vec::new();
+    // In UTF-16, a text takes up to twice as many bytes.
     File::open(file)
-        .and_then(|source| source.take(2 * FILE_BYTES_MAX + 2).read_to_end(&mut bytes))
-        .and_then(|_| crate::model::decode_file(bytes))
+        .and_then(|source| crate::model::read_limited(source, 2 * FILE_BYTES_MAX + 2))
         .map_err(|source| ExperimentError::Read { path: file.to_owned(), source })
 }
 

@@ -48,7 +48,7 @@ struct Shape<'a> {
 /// `implied` is the kind that the name of the file shows. Support bundles leave it out of objects.
 pub(crate) fn decode_dump(text: &str, implied: Option<Kind>) -> Result<DumpFile, DecodeError> {
     // Most dumps are a single list, for which there is a faster way.
-    if let Some(objects) = items::only_list(text.trim_start_matches('\u{feff}')) {
+    if let Some(objects) = items::only_list(text) {
         return Ok(DumpFile { objects, ..DumpFile::default() });
     }
 

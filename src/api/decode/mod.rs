@@ -35,7 +35,7 @@ pub(crate) use items::{ItemList, ListPart, Seam};
 pub(crate) use objects::Conflict;
 pub use objects::Objects;
 pub(crate) use own_kinds::DumpInfo;
-pub(crate) use pieces::LOGS_START;
+pub(crate) use pieces::blank_logs;
 use strict::Strictly;
 pub(crate) use yaml::is_malformed;
 
@@ -81,7 +81,6 @@ pub(crate) fn to_value(object: &impl Serialize) -> serde_json::Result<serde_json
 
 /// Decodes all objects in a text.
 pub fn decode(text: &str, format: Format) -> Result<Objects, DecodeError> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut objects = Objects::default();
     match format {
         Format::Json => {
@@ -113,8 +112,7 @@ pub fn decode(text: &str, format: Format) -> Result<Objects, DecodeError> {
 impl Format {
     /// Guesses the format from the start of the text, as kubectl does.
     pub fn guess(text: &str) -> Self {
-        let text = text.trim_start_matches('\u{feff}').trim_start();
-        if text.starts_with('{') { Self::Json } else { Self::Yaml }
+        if text.trim_start().starts_with('{') { Self::Json } else { Self::Yaml }
     }
 }
 

@@ -5,10 +5,8 @@ use serde_json::value::RawValue;
 
 use super::yaml::{self, Document};
 
-const BOM: char = '\u{feff}';
-
 /// The lines around the logs in the output of `kubectl cluster-info dump`.
-pub(crate) const LOGS_START: &str = "==== START logs for ";
+const LOGS_START: &str = "==== START logs for ";
 const LOGS_END: &str = "==== END logs for ";
 
 /// How kubectl, Helm and shells start messages that can end up in their output.
@@ -55,6 +53,18 @@ struct Splitter<'a> {
     pieces: Vec<Piece<'a>>,
 }
 
+/// The logs of containers are skipped, and need not be text. This leaves only ASCII in them.
+pub(crate) fn blank_logs(bytes: &mut [u8]) {
+    let mut is_log = false;
+    for line in bytes.split_inclusive_mut(|byte| *byte == b'\n') {
+        is_log |= line.starts_with(LOGS_START.as_bytes());
+        if is_log {
+            line.iter_mut().filter(|byte| !byte.is_ascii()).for_each(|byte| *byte = b'?');
+            is_log = !str::from_utf8(line).is_ok_and(|line| line.contains(LOGS_END));
+        }
+    }
+}
+
 pub(super) fn split(text: &str) -> Vec<Piece<'_>> {
     let mut splitter = Splitter { rest: text, lines_before: 0, pieces: Vec::new() };
     while !splitter.rest.is_empty() {
@@ -65,7 +75,6 @@ pub(super) fn split(text: &str) -> Vec<Piece<'_>> {
 
 impl<'a> Splitter<'a> {
     fn next_piece(&mut self) {
-        self.rest = self.rest.trim_start_matches(BOM);
         let start = self.rest.trim_start_matches([' ', '\t', '\r']);
         if start.starts_with(['{', '[']) && !is_prompt(start) {
             return self.json();
@@ -146,19 +155,24 @@ impl<'a> Splitter<'a> {
     fn yaml(&mut self) {
         let mut length = 0;
         let mut seen = [false; 2];
+        let mut metadata_offsets = Vec::new();
         for line in self.rest.split_inclusive('\n') {
             if yaml::is_separator(line) {
                 seen = [false; 2];
+                metadata_offsets.clear();
             }
             let key = ["apiVersion:", "kind:"].iter().position(|key| line.starts_with(key));
-            let is_other = line.starts_with([BOM])
-                || line.starts_with(LOGS_START)
-                || starts_notes(&self.rest[length..]);
-            let is_repeated = key.is_some() && seen == [true; 2];
-            if length > 0 && (is_other || is_repeated || is_message(line) || starts_json(line)) {
+            let is_other = line.starts_with(LOGS_START) || starts_notes(&self.rest[length..]);
+            if key.is_some() && seen == [true; 2] {
+                // The other output may have started with its metadata.
+                length = metadata_offsets.get(1).copied().unwrap_or(length);
+                break;
+            }
+            if length > 0 && (is_other || is_message(line) || starts_json(line)) {
                 break;
             }
             key.into_iter().for_each(|key| seen[key] = true);
+            metadata_offsets.extend(line.starts_with("metadata:").then_some(length));
             length += line.len();
         }
 

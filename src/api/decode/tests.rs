@@ -154,7 +154,7 @@ fn a_text_can_have_several_documents() {
     check(&format!("{a}--- # next\n# more\n{b}...\n"), &["default/a", "default/b"]);
     check(&format!("{a}...\n{b}"), &["default/a", "default/b"]);
     check(&format!("%YAML 1.1\n---\n{a}"), &["default/a"]);
-    check(&format!("\u{feff}{a}---\r\n{b}---"), &["default/a", "default/b"]);
+    check(&format!("{a}---\r\n{b}---"), &["default/a", "default/b"]);
     check(&format!("--- {POD}\n"), &["default/a"]);
     let block = format!("{a}  annotations:\n    text: |\n      ---\n      ...\n");
     check(&block, &["default/a"]);
@@ -164,7 +164,7 @@ fn a_text_can_have_several_documents() {
 #[test]
 fn the_first_character_distinguishes_json_from_yaml() {
     let check = |text: &str, expected| assert_eq!(Format::guess(text), expected, "{text:?}");
-    check("\u{feff} \n{}", Format::Json);
+    check(" \n{}", Format::Json);
     check("apiVersion: v1", Format::Yaml);
     check("", Format::Yaml);
     check("# {}", Format::Yaml);

@@ -2,7 +2,8 @@
 //! so is one in a workload of a file that the user has named. In a folder, templates and broken
 //! workloads are named as not judged. Any other flaw is a warning.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -28,7 +29,7 @@ use crate::api::decode::{
 };
 use crate::api::{CustomResource, FieldProblem, from_value};
 use crate::groups::{Preset, is_kind_of_servers, suggests_database};
-use crate::model::{Place, quoted};
+use crate::model::{Place, has_word, quoted};
 
 /// The ends of the labels for zones, and the field by which ECK uses them.
 const ZONE_WORDS: [&str; 2] = ["kubernetes.io/zone", "zoneAwareness:"];
@@ -164,7 +165,7 @@ impl Reader<'_> {
             match read_text(&file) {
                 Ok(text) => self.add_text(&file, &text)?,
                 Err(error) if may_be_policy(&file) => return Err(error),
-                Err(_) if TEMPLATES.contains(&&*ending(&file)) => {}
+                Err(_) if TEMPLATES.contains(&&*ending(&file)) && !may_be_manifest(&file) => {}
                 Err(error) => self.flaws.push(error),
             }
         }
@@ -174,18 +175,21 @@ impl Reader<'_> {
     /// It can name only files in `folder`.
     fn add_kustomization(&mut self, file: &Path, folder: &Path) {
         let names_zones = Cell::new(false);
+        let unread = RefCell::new(BTreeMap::new());
         let text_of = |file: &Path| {
             let is_inside = file.is_file()
                 && file.canonicalize().ok()?.starts_with(folder.canonicalize().ok()?);
-            let text = is_inside.then(|| read_text(file).ok())??;
+            let text = is_inside.then(|| read_text(file))?;
+            let text = text.map_err(|error| unread.borrow_mut().insert(real(file), error)).ok()?;
             names_zones.set(names_zones.get() || has_zone(&text));
             Some(text)
         };
         self.gaps.renderers.insert(Renderer::Kustomize);
-        let Some(text) = text_of(file) else {
-            return self.overlays.add_unreadable(Place::new(file, 1));
-        };
-        for document in &documents(&text).0 {
+        let text = text_of(file);
+        if text.is_none() {
+            self.overlays.add_unreadable(Place::new(file, 1));
+        }
+        for document in &documents(&text.unwrap_or_default()).0 {
             let origin = Origin { file, document };
             match &document.value {
                 Ok(fields) => {
@@ -201,6 +205,7 @@ impl Reader<'_> {
             }
         }
         self.gaps.names_zones |= names_zones.get();
+        self.flaws.extend(unread.into_inner().into_values());
     }
 
     fn add_text(&mut self, file: &Path, text: &str) -> Result<(), InputError> {
@@ -473,9 +478,14 @@ fn is_policy(document: &Document<'_>) -> bool {
 fn may_be_policy(file: &Path) -> bool {
     let mut bytes = Vec::new();
     match File::open(file).and_then(|it| it.take(SEARCHED_BYTES_MAX).read_to_end(&mut bytes)) {
-        Ok(_) => String::from_utf8_lossy(&bytes).replace('\0', "").contains("PlacementPolicy"),
+        Ok(_) => has_word(&bytes, "PlacementPolicy"),
         Err(_) => file_name(file).to_ascii_lowercase().contains("polic"),
     }
+}
+
+/// For a file that is no text.
+fn may_be_manifest(file: &Path) -> bool {
+    Opened::file(file).is_ok_and(|opened| opened.mentions("kind"))
 }
 
 fn file_name(path: &Path) -> String {

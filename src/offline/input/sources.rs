@@ -12,8 +12,8 @@ use regex::bytes::Regex;
 use zip::ZipArchive;
 
 use super::{FILE_BYTES_MAX, FOLDER_DEPTH_MAX, InputError};
-use crate::api::decode::LOGS_START;
-use crate::model::{decode_text, first_nul};
+use crate::api::decode::blank_logs;
+use crate::model::{decode_text, has_word, require_text, skimmed};
 
 /// How much of a file shows what it is.
 const START_BYTES: u64 = 8 << 10;
@@ -92,8 +92,7 @@ impl<'a> Opened<'a> {
 
     /// Whether the start has this word, in UTF-8 or UTF-16.
     pub(super) fn mentions(&self, word: &str) -> bool {
-        let start: Vec<u8> = self.start.iter().copied().filter(|byte| *byte != 0).collect();
-        String::from_utf8_lossy(&start).contains(word)
+        has_word(&self.start, word)
     }
 
     pub(super) fn is_archive(&self) -> bool {
@@ -104,21 +103,18 @@ impl<'a> Opened<'a> {
     }
 
     pub(super) fn text(self, path: &Path) -> Result<String, InputError> {
-        let not_text = |offset| InputError::NotText { path: path.to_owned(), offset };
+        let not_text = |source| InputError::NotText { path: path.to_owned(), source };
         if let Some((name, _)) =
             OTHER_COMPRESSIONS.iter().find(|(_, magic)| self.start.starts_with(magic))
         {
             let problem = format!("it is an archive in the format of {name}: unpack it first");
             return Err(failed(path)(io::Error::other(problem)));
         }
-        if let Some(offset) = first_nul(&self.start) {
-            return Err(not_text(offset));
-        }
+        require_text(&self.start).map_err(not_text)?;
 
-        let bytes = self.bytes(path, FILE_BYTES_MAX)?;
-        // The logs of containers are skipped, and need not be text.
-        if str::from_utf8(&bytes).is_err() && String::from_utf8_lossy(&bytes).contains(LOGS_START) {
-            return Ok(String::from_utf8_lossy(&bytes).into_owned());
+        let mut bytes = self.bytes(path, FILE_BYTES_MAX)?;
+        if str::from_utf8(&bytes).is_err() {
+            blank_logs(&mut bytes);
         }
         decode_text(bytes).map_err(not_text)
     }
@@ -224,7 +220,9 @@ pub(super) fn is_bulk(file: &Path) -> bool {
 
     let is_large = file.metadata().is_ok_and(|it| it.is_file() && it.len() > BULK_BYTES_MIN);
     let (true, Some(kind)) = (is_large, &*KIND) else { return false };
-    let Ok(mut reader) = Opened::file(file).map(Opened::into_reader) else { return false };
+    // What is no text is left to the reader, which names the cause.
+    let opened = Opened::file(file).ok().filter(|opened| require_text(&opened.start).is_ok());
+    let Some(mut reader) = opened.map(|opened| skimmed(opened.into_reader())) else { return false };
     let mut part = Vec::new();
     loop {
         part.drain(..part.len().saturating_sub(OVERLAP));
@@ -233,8 +231,6 @@ pub(super) fn is_bulk(file: &Path) -> bool {
             Ok(_) => {}
             Err(_) => return false,
         }
-        // In UTF-16, these stand between the letters.
-        part.retain(|byte| *byte != 0);
         if kind.is_match(&part) {
             return false;
         }
@@ -298,7 +294,7 @@ mod tests {
     fn endless_input_is_refused() {
         let path = Path::new("endless");
         let zeros = Opened::new(path, io::repeat(0)).unwrap().text(path);
-        assert!(matches!(zeros, Err(InputError::NotText { offset: 0, .. })));
+        assert!(matches!(zeros, Err(InputError::NotText { .. })));
         let letters = Opened::new(path, io::repeat(b'a')).unwrap().bytes(path, 1 << 16);
         assert!(matches!(letters, Err(InputError::TooLarge { .. })));
     }

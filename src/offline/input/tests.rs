@@ -45,6 +45,10 @@ fn gzip(text: &str) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
+fn wide(text: &str) -> Vec<u8> {
+    text.encode_utf16().flat_map(u16::to_le_bytes).collect()
+}
+
 fn names(objects: &Objects) -> Vec<&str> {
     objects.pods.iter().map(|pod| &*pod.metadata.name).collect()
 }
@@ -202,13 +206,18 @@ fn outputs_that_were_appended_or_mixed_with_messages_are_read() {
     let folder = Folder::new("appended");
     let check = |text: String, warnings: &[&str]| {
         check_dump(&folder.write("dump.json", &text), &["a", "b"], warnings);
-        let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        check_dump(&folder.write("wide.json", wide), &["a", "b"], warnings);
+        check_dump(
+            &folder.write("wide.json", wide(&format!("\u{feff}{text}"))),
+            &["a", "b"],
+            warnings,
+        );
     };
     let [a, b] = ["a", "b"].map(json_pod);
     check(pod("a") + &pod("b"), &[]);
     check(format!("{}{b}", pod("a")), &[]);
     check(format!("\u{feff}{a}\r\n\u{feff}{}", pod("b")), &[]);
+    check(format!("\u{feff}{a}\u{feff}{b}"), &[]);
+    check(format!("{}\u{feff}metadata: {{name: b}}\napiVersion: v1\nkind: Pod\n", pod("a")), &[]);
     check(format!("[{a}, {b}]"), &[]);
     check(format!("{a}{b}{a}"), &[]);
     check(format!("---\n{{\n  kind: Pod, metadata: {{name: a}},\n}}\n---\nnull\n---\n{b}"), &[]);
@@ -222,6 +231,41 @@ fn outputs_that_were_appended_or_mixed_with_messages_are_read() {
     let page =
         format!(r#"{{"kind": "List", "metadata": {{"continue": "x"}}, "items": [{a}, {b}]}}"#);
     check(page, &["the list is incomplete"]);
+}
+
+#[test]
+fn only_the_logs_in_a_dump_may_have_bad_bytes() {
+    let folder = Folder::new("logs");
+    let logs = b"==== START logs for x ====\ncaf\xe9==== END logs for x ====\n";
+    let dump = ["\u{feff}".as_bytes(), pod("a").as_bytes(), logs, pod("b").as_bytes()].concat();
+    check_dump(&folder.write("good.txt", &dump), &["a", "b"], &[]);
+    let bad = folder.write("bad.txt", [&dump[..], b"  namespace: caf\xe9\n"].concat());
+    assert!(error(&folder, &bad).contains("not UTF-8 text"));
+}
+
+#[test]
+fn utf16_without_a_mark_does_not_vanish_from_a_folder() {
+    let check = |name: &str, text: &str, kustomization: Option<&str>| {
+        let folder = Folder::new("unmarked");
+        folder.write("a.yaml", pod("a"));
+        kustomization.map(|text| folder.write("kustomization.yaml", text));
+        folder.write(name, wide(text));
+        let said = match read_dumps(std::slice::from_ref(&folder.0), false) {
+            Ok(dump) => dump.warnings.join("\n"),
+            Err(error) => error.to_string(),
+        };
+        let cause = format!("{name}: not text, or UTF-16 without a byte order mark");
+        assert_eq!(said.matches(&cause).count(), 1, "{name}: {said}");
+    };
+    let large = pod("b") + &"\n".repeat(1 << 19);
+    for (name, text) in [("b.yaml", &pod("b")), ("b.txt", &pod("b")), ("large.yaml", &large)] {
+        check(name, text, None);
+    }
+    for (name, text) in [("b.yaml", &pod("b")), ("b.yaml.j2", &pod("b")), ("large.yaml", &large)] {
+        check(name, text, Some("resources: [a.yaml, b.yaml]"));
+    }
+    check("patch.yaml", &pod("a"), Some("resources: [a.yaml]\npatches: [{path: patch.yaml}]"));
+    check("kustomization.yaml", "resources: [a.yaml]", None);
 }
 
 #[test]
