@@ -176,6 +176,29 @@ fn arguments_of_a_plugin_are_decoded_with_their_path() {
 }
 
 #[test]
+fn null_is_left_out_only_for_a_known_field() {
+    #[derive(Debug, Default, Deserialize)]
+    #[serde(default)]
+    struct Lenient {
+        count: usize,
+        zones: std::collections::BTreeMap<String, String>,
+        raw: serde_json::Value,
+    }
+    let read = |value| decode::<Lenient>(&value, &FieldPath::root());
+    let args = read(json!({"count": null, "zones": null, "raw": {"a": null}})).unwrap();
+    assert_eq!((args.count, args.zones.len(), args.raw), (0, 0, json!({"a": null})));
+
+    let check = |value, expected: &str| assert_eq!(read(value).unwrap_err().to_string(), expected);
+    check(
+        json!({"cuont": null}),
+        "cuont: unknown field with value null; expected one of count, zones, raw",
+    );
+    check(json!({"zones": {"a": null}}), "zones.a: null is not a string");
+    check(json!({"count": -1}), "count: -1 is not a non-negative integer of 64 bits");
+    check(json!([1]), "the document: [1] is not a mapping");
+}
+
+#[test]
 fn arguments_of_a_plugin_without_arguments_are_rejected() {
     let read = |value| decode::<()>(&value, &FieldPath::root()).map_err(|error| error.to_string());
     assert_eq!(read(json!({})), Ok(()));
