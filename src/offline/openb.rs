@@ -50,7 +50,7 @@ pub enum TraceError {
 pub enum TableError {
     #[error(transparent)]
     Csv(#[from] csv::Error),
-    #[error("line 1: {column}: missing, expected a column of this name")]
+    #[error("line 1: {column}: missing, expected a header with this name between commas")]
     Column { column: &'static str },
     #[error("line {line}: {column}: {}: expected {expected}", quoted(.value))]
     Value { line: u64, column: &'static str, value: String, expected: &'static str },
@@ -135,15 +135,19 @@ fn rows<T>(
     needed: &[&'static str],
     read: impl Fn(CsvRow<'_>) -> Result<T, TableError>,
 ) -> Result<Vec<T>, TableError> {
-    let mut reader = csv::Reader::from_reader(text);
+    let mut reader = csv::ReaderBuilder::new().trim(csv::Trim::All).from_reader(text);
     let header = reader.headers()?.iter().enumerate();
-    let columns: HashMap<_, _> = header.map(|(index, name)| (name.to_owned(), index)).collect();
+    let columns: HashMap<_, _> = header.map(|(index, name)| (name.to_lowercase(), index)).collect();
     if let Some(column) = needed.iter().copied().find(|column| !columns.contains_key(*column)) {
         return Err(TableError::Column { column });
     }
     let mut rows = Vec::new();
     for record in reader.records() {
-        rows.push(read(CsvRow { columns: &columns, record: &record? })?);
+        let record = record?;
+        // A spreadsheet saves an empty row as its separators.
+        if record.iter().any(|cell| !cell.is_empty()) {
+            rows.push(read(CsvRow { columns: &columns, record: &record })?);
+        }
     }
     Ok(rows)
 }
@@ -315,6 +319,17 @@ mod tests {
     }
 
     #[test]
+    fn spaces_capitals_and_empty_rows_change_nothing() {
+        let check = |text: &str| {
+            let expected = nodes(format!("{NODES}a,1,1,2,V100\n").as_bytes()).unwrap();
+            assert_eq!(nodes(text.as_bytes()).unwrap(), expected, "{text}");
+        };
+        check("sn,cpu_milli,memory_mib,gpu,Model\na,1,1,2,V100\n");
+        check("sn, cpu_milli, memory_mib, gpu, model\na, 1, 1, 2, V100\n");
+        check(&format!("{NODES},,,,\na,1,1,2,V100\n,,,,\n"));
+    }
+
+    #[test]
     fn errors_have_file_line_column_value_and_expectation() {
         let read = |text: &str| {
             let read = nodes(text.as_bytes()).map(|nodes| nodes.len());
@@ -335,7 +350,7 @@ mod tests {
         check(&format!("{NODES},1,1,0,\n"), "FILE: line 2: sn: \"\": expected a name");
         check(
             "sn,cpu_milli,gpu,model\na,1,0,\n",
-            "FILE: line 1: memory_mib: missing, expected a column of this name",
+            "FILE: line 1: memory_mib: missing, expected a header with this name between commas",
         );
         let short = read(&format!("{NODES}a,1\n")).unwrap_err();
         assert!(short.starts_with("FILE: CSV error: record 1 (line: 2, "), "{short}");

@@ -206,15 +206,19 @@ impl<R: BufRead> JsonLines<R> {
         decode: impl FnOnce(&str) -> serde_json::Result<T>,
     ) -> Result<Option<T>, RecordingError> {
         let mut bytes = Vec::new();
-        self.line += 1;
-        let line = self.line;
-        self.input
-            .read_until(b'\n', &mut bytes)
-            .map_err(|source| RecordingError::Read { line, source })?;
-        if bytes.last() != Some(&b'\n') {
-            self.cut_short |= !bytes.is_empty();
-            return Ok(None);
+        // Editors and shells add empty lines.
+        while bytes.trim_ascii().is_empty() {
+            bytes.clear();
+            self.line += 1;
+            self.input
+                .read_until(b'\n', &mut bytes)
+                .map_err(|source| RecordingError::Read { line: self.line, source })?;
+            if bytes.last() != Some(&b'\n') {
+                self.cut_short |= !bytes.trim_ascii().is_empty();
+                return Ok(None);
+            }
         }
+        let line = self.line;
         let text = std::str::from_utf8(&bytes).map_err(serde_json::Error::custom);
         text.and_then(decode).map(Some).map_err(|source| RecordingError::Line { line, source })
     }

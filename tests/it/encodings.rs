@@ -34,6 +34,13 @@ fn a_recording_can_have_a_mark() {
 }
 
 #[test]
+fn a_recording_can_have_empty_lines() {
+    let recording = read("tests/compatibility/1a58461/recording.jsonl");
+    let replayed = |text: &str| run("replay", &[&saved(text)]).stdout;
+    assert_eq!(replayed(&recording.replace('\n', "\n \n\n")), replayed(&recording));
+}
+
+#[test]
 fn a_trace_can_have_a_mark() {
     let pods =
         saved("name,cpu_milli,memory_mib,num_gpu,gpu_milli,creation_time\np,1000,64,0,0,0\n");
