@@ -6,7 +6,8 @@ use std::io::{self, BufRead, Cursor, Read};
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
-const MARK: char = '\u{feff}';
+/// The byte order mark. Each of several appended files can start with one.
+pub(crate) const MARK: char = '\u{feff}';
 
 /// How much of a file shows whether it is text.
 const START_BYTES: usize = 8 << 10;
@@ -23,6 +24,16 @@ pub enum NotText {
 
 /// The text of a file, without byte order marks. UTF-8 is not copied.
 pub(crate) fn decode_text(bytes: Vec<u8>) -> Result<String, NotText> {
+    let mut text = decode_documents(bytes)?;
+    // Most texts need no slow pass.
+    if text.contains(MARK) {
+        text.retain(|c| c != MARK);
+    }
+    Ok(text)
+}
+
+/// The same, but the marks of appended files stay, because in YAML each starts a document.
+pub(crate) fn decode_documents(bytes: Vec<u8>) -> Result<String, NotText> {
     require_text(&bytes)?;
     let mut text = match Encoding::for_bom(&bytes) {
         Some((encoding, _)) if encoding != UTF_8 => encoding
@@ -33,11 +44,7 @@ pub(crate) fn decode_text(bytes: Vec<u8>) -> Result<String, NotText> {
             .map_err(|error| NotText::Utf8 { offset: error.utf8_error().valid_up_to() })?,
     };
 
-    // Each of several appended files has a mark. Most texts need no slow pass for those.
     text.drain(..text.len() - text.trim_start_matches(MARK).len());
-    if text.contains(MARK) {
-        text.retain(|c| c != MARK);
-    }
     // Some editors end each line with a carriage return alone.
     Ok(if text.contains('\n') || !text.contains('\r') { text } else { text.replace('\r', "\n") })
 }

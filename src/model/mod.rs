@@ -23,7 +23,8 @@ use arcstr::ArcStr;
 pub(crate) use decode::null_as_default;
 pub(crate) use duration::GoDuration;
 pub(crate) use encoding::{
-    NotText, decode_text, has_word, read_limited, read_streamed, require_text, skimmed,
+    MARK, NotText, decode_documents, decode_text, has_word, read_limited, read_streamed,
+    require_text, skimmed,
 };
 pub use ids::PodKey;
 pub use instant::Instant;

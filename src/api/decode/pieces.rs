@@ -4,6 +4,7 @@
 use serde_json::value::RawValue;
 
 use super::yaml::{self, Document};
+use crate::model::MARK;
 
 /// The lines around the logs in the output of `kubectl cluster-info dump`.
 const LOGS_START: &str = "==== START logs for ";
@@ -75,6 +76,7 @@ pub(super) fn split(text: &str) -> Vec<Piece<'_>> {
 
 impl<'a> Splitter<'a> {
     fn next_piece(&mut self) {
+        self.rest = self.rest.trim_start_matches(MARK);
         let start = self.rest.trim_start_matches([' ', '\t', '\r']);
         if start.starts_with(['{', '[']) && !is_prompt(start) {
             return self.json();
@@ -155,24 +157,19 @@ impl<'a> Splitter<'a> {
     fn yaml(&mut self) {
         let mut length = 0;
         let mut seen = [false; 2];
-        let mut metadata_offsets = Vec::new();
         for line in self.rest.split_inclusive('\n') {
             if yaml::is_separator(line) {
                 seen = [false; 2];
-                metadata_offsets.clear();
             }
             let key = ["apiVersion:", "kind:"].iter().position(|key| line.starts_with(key));
-            let is_other = line.starts_with(LOGS_START) || starts_notes(&self.rest[length..]);
-            if key.is_some() && seen == [true; 2] {
-                // The other output may have started with its metadata.
-                length = metadata_offsets.get(1).copied().unwrap_or(length);
-                break;
-            }
-            if length > 0 && (is_other || is_message(line) || starts_json(line)) {
+            let is_other = line.starts_with(MARK)
+                || line.starts_with(LOGS_START)
+                || starts_notes(&self.rest[length..]);
+            let is_repeated = key.is_some() && seen == [true; 2];
+            if length > 0 && (is_other || is_repeated || is_message(line) || starts_json(line)) {
                 break;
             }
             key.into_iter().for_each(|key| seen[key] = true);
-            metadata_offsets.extend(line.starts_with("metadata:").then_some(length));
             length += line.len();
         }
 

@@ -13,7 +13,7 @@ use zip::ZipArchive;
 
 use super::{FILE_BYTES_MAX, FOLDER_DEPTH_MAX, InputError};
 use crate::api::decode::blank_logs;
-use crate::model::{decode_text, has_word, require_text, skimmed};
+use crate::model::{decode_documents, has_word, require_text, skimmed};
 
 /// How much of a file shows what it is.
 const START_BYTES: u64 = 8 << 10;
@@ -116,7 +116,7 @@ impl<'a> Opened<'a> {
         if str::from_utf8(&bytes).is_err() {
             blank_logs(&mut bytes);
         }
-        decode_text(bytes).map_err(not_text)
+        decode_documents(bytes).map_err(not_text)
     }
 
     pub(super) fn bytes(self, path: &Path, bytes_max: u64) -> Result<Vec<u8>, InputError> {

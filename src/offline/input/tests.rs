@@ -217,6 +217,15 @@ fn outputs_that_were_appended_or_mixed_with_messages_are_read() {
     check(format!("{}{b}", pod("a")), &[]);
     check(format!("\u{feff}{a}\r\n\u{feff}{}", pod("b")), &[]);
     check(format!("\u{feff}{a}\u{feff}{b}"), &[]);
+    let mut dump = read_dumps(
+        &[folder.write(
+            "appended.yaml",
+            format!("{}\u{feff}spec: {{nodeName: n1}}\n{}", pod("a"), pod("b")),
+        )],
+        true,
+    )
+    .unwrap();
+    assert_eq!(dump.objects.pods.pop().unwrap().spec.node_name, "n1");
     check(format!("{}\u{feff}metadata: {{name: b}}\napiVersion: v1\nkind: Pod\n", pod("a")), &[]);
     check(format!("[{a}, {b}]"), &[]);
     check(format!("{a}{b}{a}"), &[]);
