@@ -8,7 +8,8 @@ kind: SchedulerConfiguration
 # replica takes it. Flags of `quorate run` override these fields.
 leaderElection:
   leaderElect: true
-  resourceNamespace: kube-system
+  # Empty for the default. The manifests set the namespace with --leader-elect-own-namespace.
+  resourceNamespace: ""
   resourceName: quorate
   leaseDuration: 15s
   renewDeadline: 10s

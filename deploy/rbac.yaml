@@ -64,24 +64,11 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
----
-# For leader election. A role cannot limit `create` to a name.
-# The Lease of an earlier release is in kube-system, where some clusters allow no Role.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata:
-  name: quorate-lease
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: quorate
-rules:
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    verbs: [create]
+  # To refuse to start while a Lease of this name in kube-system could give the cluster a second leader.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [quorate]
-    verbs: [get, update]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -99,17 +86,36 @@ subjects:
     name: quorate
     namespace: quorate-system
 ---
+# For leader election. A role cannot limit `create` to a name.
 apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
+kind: Role
 metadata:
-  name: quorate-lease
+  name: quorate
+  namespace: quorate-system
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: quorate
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [quorate]
+    verbs: [get, update]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: quorate
+  namespace: quorate-system
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: quorate-lease
+  kind: Role
+  name: quorate
 subjects:
   - kind: ServiceAccount
     name: quorate

@@ -64,6 +64,7 @@ impl Rival {
         if self == Self::KubeScheduler {
             return;
         }
+        plane.cluster().create_namespace("quorate-system");
         for manifests in [ROLES, HOLDS, PRIORITY_CLASSES] {
             plane.cluster().apply(manifests);
         }

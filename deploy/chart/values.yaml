@@ -68,7 +68,7 @@ config:
   leaderElection:
     # Only the replica that holds this Lease schedules. Do not change it without need: two releases
     # with different Leases would both schedule the same pods.
-    # By default the namespace of the release, unless an earlier release has left the Lease in kube-system.
+    # By default the namespace of the release.
     resourceNamespace: ""
     resourceName: quorate
   profiles:

@@ -2,7 +2,7 @@
 
 use clap::builder::BoolishValueParser;
 
-use crate::config::{EffectiveElection, LeaderElection};
+use crate::config::{EffectiveElection, LEASE_NAMESPACE, LeaderElection};
 use crate::kubernetes::Candidacy;
 use crate::model::{GoDuration, Str};
 
@@ -29,10 +29,10 @@ pub(crate) struct LeaderFlags {
     /// The name of the Lease [default: quorate].
     #[arg(long, value_name = "NAME")]
     leader_elect_resource_name: Option<String>,
-    /// The namespace of the Lease [default: kube-system].
+    /// The namespace of the Lease [default: quorate-system].
     #[arg(long, value_name = "NAMESPACE")]
     leader_elect_resource_namespace: Option<String>,
-    /// Keep the Lease in this namespace instead, as long as none exists in the configured one.
+    /// Keep the Lease in this namespace, whichever one is configured.
     #[arg(long, value_name = "NAMESPACE", value_parser = super::repair::namespace)]
     pub(super) leader_elect_own_namespace: Option<Str>,
 }
@@ -62,9 +62,18 @@ impl LeaderFlags {
 
 /// The settings that the daemon needs.
 pub(crate) fn candidacy(election: &EffectiveElection, own_namespace: Option<Str>) -> Candidacy {
+    // Whoever has not chosen a namespace can still have replicas that lead in kube-system.
+    let mut rivals = vec![election.namespace.clone()];
+    if own_namespace.is_some() || election.namespace == LEASE_NAMESPACE {
+        rivals.push("kube-system".into());
+    }
+    let namespace = own_namespace.unwrap_or_else(|| election.namespace.clone());
+    rivals.retain(|rival| *rival != namespace);
+    rivals.dedup();
+
     Candidacy {
-        namespace: election.namespace.clone(),
-        own_namespace: own_namespace.filter(|own| *own != election.namespace),
+        namespace,
+        rivals,
         name: election.name.clone(),
         lease_duration: election.lease_duration,
         renew_deadline: election.renew_deadline,
@@ -93,6 +102,24 @@ mod tests {
         let arguments = ["quorate"].iter().chain(flags);
         Flags::try_parse_from(arguments).unwrap().leader.apply(&mut file);
         file
+    }
+
+    #[test]
+    fn the_own_namespace_wins_and_only_a_chosen_one_has_no_rivals() {
+        let check = |configured: &str, own: Option<&str>, namespace: &str, rivals: &[&str]| {
+            let mut file = crate::config::SchedulerConfiguration::default();
+            file.leader_election.resource_namespace = configured.to_owned();
+            let config = crate::config::resolve(&file, &crate::plugins::registry().catalog());
+            let found = candidacy(&config.unwrap().leader_election.unwrap(), own.map(Str::from));
+            assert_eq!(found.namespace.as_str(), namespace);
+            assert_eq!(Vec::from_iter(found.rivals.iter().map(Str::as_str)), rivals);
+        };
+        check("", None, "quorate-system", &["kube-system"]);
+        check("kube-system", None, "kube-system", &[]);
+        check("infra", None, "infra", &[]);
+        check("kube-system", Some("own"), "own", &["kube-system"]);
+        check("infra", Some("own"), "own", &["infra", "kube-system"]);
+        check("", Some("kube-system"), "kube-system", &["quorate-system"]);
     }
 
     #[test]

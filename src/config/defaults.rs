@@ -13,9 +13,9 @@ pub(crate) const UPSTREAM_KIND: &str = "KubeSchedulerConfiguration";
 /// The `spec.schedulerName` of the shipped profile.
 pub(crate) const SCHEDULER_NAME: &str = "quorate";
 
+pub(crate) const LEASE_NAMESPACE: &str = "quorate-system";
 /// The name of the Lease, also for files of kube-scheduler, because kube-scheduler has its own
 /// Lease.
-const LEASE_NAMESPACE: &str = "kube-system";
 const LEASE_NAME: &str = "quorate";
 
 impl Default for SchedulerConfiguration {

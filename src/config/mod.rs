@@ -26,6 +26,8 @@ use std::io::{self, Read};
 use serde_json::Value;
 
 pub(crate) use decode::decode;
+#[cfg(feature = "kubernetes")]
+pub(crate) use defaults::LEASE_NAMESPACE;
 pub(crate) use defaults::{KIND, SCHEDULER_NAME, UPSTREAM_API_VERSION, UPSTREAM_KIND};
 pub use effective::resolve;
 pub(crate) use error::ConfigError;

@@ -45,7 +45,8 @@ fn check_upgraded(plane: &ControlPlane, release: &str) {
 
     let port = free_port();
     let config = format!("--config={}", plane.file("release/deploy/quorate.yaml").display());
-    let _daemon = plane.start_quorate(&["run", &config, &format!("--http-port={port}")]);
+    let lease = "--leader-elect-own-namespace=quorate-system";
+    let _daemon = plane.start_quorate(&["run", &config, lease, &format!("--http-port={port}")]);
 
     cluster.wait_until_bound("default", "ledger-0", SOON);
     for route in read(release, "routes.txt").lines() {

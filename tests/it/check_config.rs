@@ -29,7 +29,7 @@ fn the_profile_of_kube_scheduler_gets_a_warning_unless_both_share_a_lease() {
     };
     check("", true);
     check("profiles: [{schedulerName: quorate}]", false);
-    check("leaderElection: {resourceName: kube-scheduler}", false);
+    check("leaderElection: {resourceName: kube-scheduler, resourceNamespace: kube-system}", false);
 }
 
 #[test]

@@ -117,6 +117,7 @@ fn reads_and_writes_share_a_proxy_and_a_login_that_is_renewed_after_401() {
     fs::write(&token, "revoked").unwrap();
     fs::write(&logins, "").unwrap();
     let flag = format!("--kubeconfig={}", path.display());
+    plane.cluster().create_namespace("quorate-system");
     let _daemon = plane.start_quorate(&["run", "--http-port=0", &flag]);
     plane.cluster().create(&pod("shop", "new").scheduler("quorate").build());
     plane.cluster().wait_until_bound("shop", "new", SOON);

@@ -72,6 +72,7 @@ fn the_plugin_filters_scores_and_binds_on_a_real_api_server() {
     for (name, wear) in [("n1", "85"), ("n2", "95")] {
         cluster.create(&node(name).label(WEAR, wear).build());
     }
+    cluster.create_namespace("quorate-system");
     let recording = plane.file("custom-plugin.recording").display().to_string();
     let mut command = Command::new(&*PROGRAM);
     command.args(["run", "--http-port=0", "--config", &config("run", 80), "--record", &recording]);

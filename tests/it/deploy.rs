@@ -58,7 +58,7 @@ impl Manifests {
             deployment: of_kind("Deployment"),
             roles: [
                 of_kind("ClusterRole"),
-                find("ClusterRole", "quorate-lease"),
+                of_kind("Role"),
                 find("Role", "quorate-holds"),
                 optional,
             ],
@@ -106,7 +106,8 @@ impl Manifests {
                 for resource in strings(&rule["resources"]) {
                     for verb in strings(&rule["verbs"]) {
                         let new = allowed.insert((group.clone(), resource.clone(), verb));
-                        assert!(new, "allowed twice: {rule}");
+                        // The rules for Leases differ in their namespaces.
+                        assert!(new || resource == "leases", "allowed twice: {rule}");
                     }
                 }
             }

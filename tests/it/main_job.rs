@@ -211,7 +211,6 @@ fn a_start_and_a_restart_of_the_api_server_log_no_warning() {
     let quorate = plane.start_quorate(&[
         "run",
         "--http-port=0",
-        "--leader-elect-own-namespace=quorate-system",
         "--leader-elect-lease-duration=90s",
         "--leader-elect-renew-deadline=60s",
     ]);

@@ -130,6 +130,7 @@ fn a_recording_is_private_has_no_foreign_annotations_and_replays() {
 
     let path = recording.to_str().unwrap();
     let admin = format!("--kubeconfig={}", plane.kubeconfig(ADMIN).display());
+    cluster.create_namespace("quorate-system");
     let mut daemon = plane.start_quorate(&["run", "--http-port=0", &admin, "--record", path]);
     // The size of the second one changes its binding.
     for (name, copies) in [("small", 1), ("large", 10_000)] {

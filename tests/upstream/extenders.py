@@ -275,7 +275,7 @@ class Design(Trial):
         self.assertFalse(condition(self.pods()["slow"]))
 
     def test_a_standby_makes_no_call_until_it_leads(self) -> None:
-        lease = make("coordination.k8s.io/v1", "Lease", "held", "kube-system")
+        lease = make("coordination.k8s.io/v1", "Lease", "held", "quorate-system")
         self.add(lease | {"spec": {"holderIdentity": "another", "leaseDurationSeconds": 3600}})
         self.add_choice()
         extender = self.serve(Extender(accepts("n2"), scores()))

@@ -27,7 +27,7 @@ def shared_cluster() -> Cluster:
     stack = ExitStack()
     atexit.register(stack.close)
     cluster = stack.enter_context(running())
-    for name in ("other", "quorate-holds"):
+    for name in ("other", "quorate-holds", "quorate-system"):
         cluster.create(make("v1", "Namespace", name))
     cluster.create(make("scheduling.k8s.io/v1", "PriorityClass", "high", value=1000))
     return cluster

@@ -21,8 +21,8 @@ an emergency, one switch must turn a part off, and for Argo CD each rendering is
 {{- end }}
 {{- end }}
 {{- $holds := include "quorate.holdNamespace" . }}
-{{- $taken := list "default" .Release.Namespace (include "quorate.leaseNamespace" . | default "kube-system") (printf "%s-placeholders" .Release.Name) }}
-{{- if or (has $holds $taken) (and $holds (hasPrefix "kube-" ((.Values.holds).namespace | default ""))) }}
+{{- $taken := list "default" .Release.Namespace (include "quorate.leaseNamespace" .) (printf "%s-placeholders" .Release.Name) }}
+{{- if and $holds (or (has $holds $taken) (hasPrefix "kube-" ((.Values.holds).namespace | default ""))) }}
 {{- fail (printf "holds.namespace: %s has another use. Holds need a namespace of their own, which the chart creates and deletes" $holds) }}
 {{- end }}
 {{- range $key, $_ := (.Values.ownPods).labels }}
@@ -104,6 +104,14 @@ the name of a value, its default, whether it has an effect, and what it needs fo
 {{- if not (or (index . 2) (kindIs "invalid" $value) (eq (toJson $value) (toJson (index . 1)))) }}
 {{ index . 0 }} has no effect without {{ index . 3 }}.
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* New replicas would not start beside this Lease, and the old ones would lose the right to renew it. */}}
+{{- define "quorate.checkLease" -}}
+{{- $name := include "quorate.lease" . }}
+{{- if and (include "quorate.leaseFlags" .) (ne .Release.Namespace "kube-system") (lookup "coordination.k8s.io/v1" "Lease" "kube-system" $name) }}
+{{- fail (printf "the Lease kube-system/%s exists, and its holder would lead beside this release. Scale Quorate to zero, wait until its pods are gone, run `kubectl delete lease %s --namespace kube-system`, and scale it up again. To keep that Lease instead, set config.leaderElection.resourceNamespace=kube-system" $name $name) }}
 {{- end }}
 {{- end }}
 

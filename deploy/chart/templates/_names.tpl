@@ -24,8 +24,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ dig "leaderElection" "resourceNamespace" "" .Values.config }}
 {{- end }}
 
-{{/* The flag, after a comma, that lets the replicas find their Lease. A template cannot do this: `helm template`
-does not see whether it installs or upgrades, and earlier releases have their Lease in kube-system. */}}
+{{/* The flag, after a comma, that puts the Lease into the namespace of the release. */}}
 {{- define "quorate.leaseFlags" -}}
 {{- if not (or (include "quorate.leaseNamespace" .) (.Values.shadow).enabled) }}, --leader-elect-own-namespace={{ .Release.Namespace }}{{ end }}
 {{- end }}

@@ -1,4 +1,5 @@
 {{- include "quorate.checkValues" . }}
+{{- include "quorate.checkLease" . }}
 {{- include "quorate.awaitOldNamespaces" . }}
 {{- $certificate := and .Values.https.enabled .Values.https.secretName }}
 {{- $certManager := and (include "quorate.isExtended" .) ((.Values.extensions).certManager).enabled }}

@@ -5,19 +5,12 @@ create the Lease once more. In shadow mode, the Lease can only be that of anothe
 Values of older charts have no leaseHook.
 */}}
 {{- if and (ne (toJson .Values.leaseHook) "false") (not (.Values.shadow).enabled) }}
-{{- $namespaces := list (include "quorate.leaseNamespace" . | default .Release.Namespace) }}
-{{- if and (not (include "quorate.leaseNamespace" .)) (lookup "coordination.k8s.io/v1" "Lease" "kube-system" (include "quorate.lease" .)) }}
-{{- $namespaces = append $namespaces "kube-system" }}
-{{- end }}
-{{- range uniq $namespaces }}
----
 apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata:
-  name: {{ include "quorate.lease" $ }}
-  namespace: {{ . }}
+  name: {{ include "quorate.lease" . }}
+  namespace: {{ include "quorate.leaseNamespace" . | default .Release.Namespace }}
   annotations:
     helm.sh/hook: post-delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-{{- end }}
 {{- end }}

@@ -69,6 +69,13 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+  {{- if include "quorate.leaseFlags" . }}
+  # To refuse to start while a Lease of this name in kube-system could give the cluster a second leader.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [{{ include "quorate.lease" . }}]
+    verbs: [get]
+  {{- end }}
   {{- with (.Values.rbac).extraRules }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
@@ -89,21 +96,14 @@ subjects:
     name: {{ include "quorate.serviceAccount" $ }}
     namespace: {{ .Release.Namespace }}
 {{- if $writes }}
-{{- $namespace := include "quorate.leaseNamespace" . }}
-{{- $kind := ternary "ClusterRole" "Role" (empty $namespace) }}
-{{- $name := ternary (printf "%s-lease" .Release.Name) .Release.Name (empty $namespace) }}
+{{- $namespace := include "quorate.leaseNamespace" . | default .Release.Namespace }}
 ---
 # For leader election. A role cannot limit `create` to a name.
-{{- if not $namespace }}
-# The Lease of an earlier release is in kube-system, where some clusters allow no Role.
-{{- end }}
 apiVersion: rbac.authorization.k8s.io/v1
-kind: {{ $kind }}
+kind: Role
 metadata:
-  name: {{ $name }}
-  {{- with $namespace }}
-  namespace: {{ . }}
-  {{- end }}
+  name: {{ .Release.Name }}
+  namespace: {{ $namespace }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 rules:
@@ -116,18 +116,16 @@ rules:
     verbs: [get, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
-kind: {{ $kind }}Binding
+kind: RoleBinding
 metadata:
-  name: {{ $name }}
-  {{- with $namespace }}
-  namespace: {{ . }}
-  {{- end }}
+  name: {{ .Release.Name }}
+  namespace: {{ $namespace }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: {{ $kind }}
-  name: {{ $name }}
+  kind: Role
+  name: {{ .Release.Name }}
 subjects:
   - kind: ServiceAccount
     name: {{ include "quorate.serviceAccount" $ }}

@@ -307,8 +307,10 @@ impl<'a> Installed<'a> {
 
         let missing: Vec<&str> = missing.iter().map(String::as_str).collect();
         let text = format!("the ServiceAccount may not {}", missing.join(", "));
-        let describe = Command::kubectl("describe clusterroles,clusterrolebindings")
-            .flag("--selector", SELECTOR);
+        let describe = Command::kubectl(
+            "describe clusterroles,clusterrolebindings,roles,rolebindings --all-namespaces",
+        )
+        .flag("--selector", SELECTOR);
         AdvisedCheck::problem("permissions", text, Step::inspect("look at its roles", describe))
             .then(Step::manual("install the chart or the manifests of this version again"))
     }

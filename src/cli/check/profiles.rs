@@ -43,7 +43,9 @@ impl Server {
     /// show where it is. A running Quorate whose Lease has that name is the one to get the file.
     #[cfg(feature = "kubernetes")]
     pub(super) fn take_lease_of(&mut self, mut running: impl Iterator<Item = Self>) {
-        let Some(lease) = self.lease.as_mut().filter(|it| it.namespace == "kube-system") else {
+        let Some(lease) =
+            self.lease.as_mut().filter(|it| it.namespace == crate::config::LEASE_NAMESPACE)
+        else {
             return;
         };
         let same = |other: Self| {
@@ -161,8 +163,7 @@ mod tests {
         let catalog = crate::plugins::registry().catalog();
         let mut file =
             Server::of_file(&crate::config::resolve(&Default::default(), &catalog).unwrap());
-        let installed =
-            Server { lease: Some(PodKey::new("quorate-system", "quorate")), ..file.clone() };
+        let installed = Server { lease: Some(PodKey::new("platform", "quorate")), ..file.clone() };
         assert_eq!(check(&[file.clone(), installed.clone()]).len(), 1);
         file.take_lease_of([installed.clone()].into_iter());
         assert!(check(&[file, installed]).is_empty());

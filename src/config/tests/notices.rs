@@ -31,12 +31,13 @@ fn settings_of_the_process_without_effect_are_listed() {
 #[test]
 fn the_lease_of_kube_scheduler_is_pointed_out() {
     check(
-        "leaderElection: {resourceName: kube-scheduler}",
+        "leaderElection: {resourceName: kube-scheduler, resourceNamespace: kube-system}",
         &["leaderElection.resourceName: kube-scheduler uses the lease of this name: only one \
              of the two programs will schedule"],
     );
     check("leaderElection: {resourceName: kube-scheduler, resourceNamespace: other}", &[]);
-    check("leaderElection: {resourceName: kube-scheduler, leaderElect: false}", &[]);
+    let off = "{resourceName: kube-scheduler, resourceNamespace: kube-system, leaderElect: false}";
+    check(&format!("leaderElection: {off}"), &[]);
 }
 
 #[test]

@@ -86,10 +86,10 @@ fn leader_election_has_the_values_of_the_file_or_the_defaults() {
         });
         assert_eq!(found, expected, "{lines}");
     };
-    check("", Some(("kube-system", "quorate", 27)));
+    check("", Some(("quorate-system", "quorate", 27)));
     check(
         "leaderElection: {resourceName: '', leaseDuration: 0s}",
-        Some(("kube-system", "quorate", 27)),
+        Some(("quorate-system", "quorate", 27)),
     );
     check(
         "leaderElection: {resourceName: db, resourceNamespace: infra, leaseDuration: 1m}",

@@ -94,6 +94,8 @@ struct Permission {
     verb: String,
     /// None for the whole cluster.
     namespace: Option<String>,
+    /// None for all objects.
+    name: Option<String>,
 }
 
 /// What runs, and the objects that say what should run.
@@ -140,8 +142,10 @@ pub(crate) fn inspect_installation(
         objects.trials = trials.map_err(failed("a dry run of a pod"))?;
 
         let mut needed = permissions(ROLES, CLUSTER_ROLE);
-        // Values can limit these to a namespace. Without them, the Lease has no holder.
+        // A replica can lead without the right to read the Leases of other namespaces.
         needed.retain(|permission| permission.resource != "leases");
+        let leases = leases.unwrap_or_default();
+        needed.extend(scheduling.iter().flat_map(|pod| for_lease(pod, &leases, &replicas)));
         needed.extend(repair.iter().flat_map(InstalledRepair::needed));
         if objects.only_shadows {
             needed.retain(|permission| ["get", "list", "watch"].contains(&&*permission.verb));
@@ -179,6 +183,30 @@ fn leader(lease: &Value, pods: &[SchedulerPod]) -> Option<Leader> {
     let is_ours = lease["metadata"]["name"].as_str()?.contains("quorate")
         || pods.iter().any(|pod| pod.name == host);
     is_ours.then_some(holder)
+}
+
+/// What a replica needs for its Lease. Only the configuration has its name, and without a flag its
+/// namespace, so these are taken from the Lease that a replica has held last.
+fn for_lease(pod: &Value, leases: &[Value], replicas: &[SchedulerPod]) -> Vec<Permission> {
+    let own = Flags::of(pod).value("--leader-elect-own-namespace");
+    let is_ours = |lease: &&Value| {
+        let holder = lease["spec"]["holderIdentity"].as_str().unwrap_or_default();
+        own.is_none_or(|own| lease["metadata"]["namespace"] == own)
+            && replicas.iter().any(|replica| holder.split('_').next() == Some(&*replica.name))
+    };
+    let held = |field: &str| text(&leases.iter().find(is_ours)?["metadata"][field]);
+    let namespace = own.map(str::to_owned).or_else(|| held("namespace"));
+
+    let mut needed = permissions(ROLES, "Role");
+    needed.retain_mut(|permission| {
+        permission.namespace.clone_from(&namespace);
+        if permission.verb == "create" {
+            return namespace.is_some();
+        }
+        permission.name = held("name");
+        permission.name.is_some()
+    });
+    needed
 }
 
 fn holder(lease: &Value) -> Option<Leader> {
@@ -269,6 +297,7 @@ fn permissions(manifests: &str, kind: &str) -> Vec<Permission> {
                     resource: resource.clone(),
                     verb,
                     namespace: None,
+                    name: None,
                 });
             }
         }
@@ -283,16 +312,17 @@ impl Permission {
             resource: "pods".into(),
             verb: "create".into(),
             namespace: Some(namespace.into()),
+            name: None,
         }
     }
 
     /// The `ResourceAttributes` of a review.
     fn attributes(&self) -> Value {
-        let Self { group, resource, verb, namespace } = self;
+        let Self { group, resource, verb, namespace, name } = self;
         let (resource, subresource) = resource.split_once('/').unwrap_or((resource, ""));
         json!({
             "group": group, "resource": resource, "subresource": subresource, "verb": verb,
-            "namespace": namespace,
+            "namespace": namespace, "name": name,
         })
     }
 

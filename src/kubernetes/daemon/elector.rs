@@ -1,8 +1,4 @@
 //! Runs leader election: sends its calls, and tells the other tasks whether this process leads.
-//!
-//! Earlier releases have their Lease in `kube-system`, where managed clusters allow no write. A
-//! Lease that simply moved would give an upgrade two leaders. So a candidate uses a Lease in its
-//! own namespace only while the configured one does not exist, and checks this before each call.
 
 use std::future::pending;
 use std::pin::Pin;
@@ -28,6 +24,9 @@ use crate::metrics;
 use crate::model::Str;
 use crate::process::Standing;
 
+const RIVAL_TIMEOUT: Duration = Duration::from_secs(5);
+const RIVAL_RETRY_PERIOD: Duration = Duration::from_secs(2);
+
 /// Changes of the leadership; none without leader election.
 pub(super) type Standings = Option<watch::Receiver<Standing>>;
 
@@ -35,8 +34,6 @@ pub(super) type Standings = Option<watch::Receiver<Standing>>;
 pub(super) struct Elector {
     election: Election,
     place: LeaseName,
-    /// Stands in for `place`, until a Lease is seen there.
-    own: Option<LeaseName>,
     client: Client,
     clock: Clock,
     /// The last known Lease object.
@@ -65,8 +62,6 @@ struct Answered {
     number: u64,
     answer: LeaseAnswer,
     object: Option<Object>,
-    /// The call was for the own Lease, and was not sent because the configured one exists.
-    is_redirected: bool,
 }
 
 impl LeaderSign {
@@ -85,7 +80,6 @@ impl Elector {
     pub(super) fn new(
         settings: ElectionSettings,
         place: LeaseName,
-        own: Option<LeaseName>,
         client: Client,
         clock: Clock,
         tenure: Arc<Tenure>,
@@ -98,7 +92,6 @@ impl Elector {
             outage: Arc::default(),
             election: Election::new(settings),
             place,
-            own,
             client,
             clock,
             object: None,
@@ -118,8 +111,22 @@ impl Elector {
     }
 
     /// Runs until the lease is lost or the candidate is asked to resign. Returns whether it has
-    /// released the lease.
-    pub(super) async fn run(mut self, mut resign: oneshot::Receiver<()>) -> bool {
+    /// released the lease. Ends at once if a namespace in `rivals` has a Lease of the same name.
+    pub(super) async fn run(mut self, rivals: &[Str], mut resign: oneshot::Receiver<()>) -> bool {
+        let rival = tokio::select! {
+            _ = &mut resign => return false,
+            rival = find_rival(&self.client, &self.place, rivals, &self.outage) => rival,
+        };
+        if let Some(rival) = rival {
+            tracing::error!(
+                "The Lease {rival} exists, and its holder would lead beside that of {}. Stop all \
+                 replicas and delete it, or keep the Lease in its namespace.",
+                self.place
+            );
+            self.standing.send_replace(Standing::Lost);
+            return false;
+        }
+
         let mut resigned = false;
         loop {
             let step = self.election.next(self.clock.now(), rand::random());
@@ -147,53 +154,36 @@ impl Elector {
         if request == LeaseRequest::Get && self.election.term().is_some() {
             metrics::leader_slowpath(&self.place.name);
         }
-        let now = Timestamp::now();
-        let place = self.own.as_ref().unwrap_or(&self.place);
-        let written = lease::write(place, &request, self.object.as_ref(), now);
-        let look =
-            self.own.is_some().then(|| lease::write(&self.place, &LeaseRequest::Get, None, now));
-        let failed =
-            Answered { number, answer: LeaseAnswer::Failed, object: None, is_redirected: false };
-        let (written, look) = match written.and_then(|written| Ok((written, look.transpose()?))) {
-            Ok(requests) => requests,
+        let written = lease::write(&self.place, &request, self.object.as_ref(), Timestamp::now());
+        let written = match written {
+            Ok(written) => written,
             Err(error) => {
                 tracing::error!(%error, "The lease could not be encoded.");
-                return self.take(failed);
+                return self.take(Answered { number, answer: LeaseAnswer::Failed, object: None });
             }
         };
         let client = self.client.clone();
         let clock = self.clock;
         let outage = self.outage.clone();
+        let namespace = self.place.namespace.clone();
         self.open = Some(Box::pin(async move {
-            let is_read = request == LeaseRequest::Get;
-            if let Some(look) = look {
-                match read(&ask(&client, look, None, clock.point(deadline)).await, &outage) {
-                    (LeaseAnswer::Missing, _) => {}
-                    (answer @ LeaseAnswer::Found(_), object) => {
-                        let answer = if is_read { answer } else { LeaseAnswer::Failed };
-                        return Answered { number, answer, object, is_redirected: true };
-                    }
-                    _ => return failed,
-                }
-            }
+            let is_write = request != LeaseRequest::Get;
             // The election ignores late answers to lease calls.
             let unlimited = Arc::new(Tenure::unlimited());
             let permit = Permit::in_any_term(clock, &unlimited, deadline);
-            let permit = (!is_read).then_some(&permit);
+            let permit = is_write.then_some(&permit);
             let (answer, object) =
                 read(&ask(&client, written, permit, clock.point(deadline)).await, &outage);
-            Answered { number, answer, object, is_redirected: false }
+            if is_write && answer == LeaseAnswer::Missing {
+                tracing::warn!("The namespace {namespace} of the Lease does not exist. Create it.");
+            }
+            Answered { number, answer, object }
         }));
     }
 
     fn take(&mut self, answered: Answered) {
         self.open = None;
-        let Answered { number, answer, object, is_redirected } = answered;
-        // A leader then sees another holder, and ends.
-        if is_redirected {
-            self.own = None;
-            tracing::info!(lease = %self.place, "This Lease exists, so it is used instead.");
-        }
+        let Answered { number, answer, object } = answered;
         self.object = object.or(self.object.take());
         let is_renewed = match &answer {
             LeaseAnswer::Found(lease) => {
@@ -256,6 +246,29 @@ pub(super) async fn changed(standings: &mut Standings) {
         return;
     }
     pending().await
+}
+
+/// The first of these namespaces that has a Lease with the name of `place`. Even a Lease without a
+/// holder counts, because a standby can take it. One that may not be read does not count.
+async fn find_rival(
+    client: &Client,
+    place: &LeaseName,
+    namespaces: &[Str],
+    outage: &Mutex<Outage>,
+) -> Option<LeaseName> {
+    for namespace in namespaces {
+        let rival = LeaseName { namespace: namespace.clone(), ..place.clone() };
+        loop {
+            let get = lease::write(&rival, &LeaseRequest::Get, None, Timestamp::now()).ok()?;
+            match ask(client, get, None, Point::now() + RIVAL_TIMEOUT).await {
+                HttpAnswer::Status { code: 200, .. } => return Some(rival),
+                HttpAnswer::Status { code: 403 | 404, .. } => break,
+                failed => _ = read(&failed, outage),
+            }
+            tokio::time::sleep(RIVAL_RETRY_PERIOD).await;
+        }
+    }
+    None
 }
 
 /// Translates an answer, and logs a failure.

@@ -117,8 +117,8 @@ pub(crate) struct Https {
 #[derive(Clone, Debug)]
 pub(crate) struct Candidacy {
     pub namespace: Str,
-    /// Where the Lease is as long as none exists in `namespace`.
-    pub(crate) own_namespace: Option<Str>,
+    /// The namespaces in which a Lease of the same name would give the cluster a second leader.
+    pub rivals: Vec<Str>,
     pub name: Str,
     pub lease_duration: Duration,
     pub renew_deadline: Duration,
@@ -296,18 +296,17 @@ impl ElectionHandle {
             scheduler_names: scheduler.profile_names().join(","),
             unprotected: scheduler.profile_names().filter(is_unprotected).join(","),
         };
-        let own = candidacy.own_namespace.map(|namespace| LeaseName { namespace, ..place.clone() });
-        let lease = own.as_ref().unwrap_or(&place).to_string();
+        let lease = place.to_string();
         let identity = &*settings.identity;
         tracing::info!(lease, identity, "Taking part in leader election.");
-        let elector = Elector::new(settings, place, own, client, clock, tenure.clone());
+        let elector = Elector::new(settings, place, client, clock, tenure.clone());
         let standings = Some(elector.standings());
         let leader = elector.sign();
         let (resign, asked) = oneshot::channel();
         let (done, released) = oneshot::channel();
         tasks.start("elector", async move {
             // There is no receiver if the lease is lost.
-            _ = done.send(elector.run(asked).await);
+            _ = done.send(elector.run(&candidacy.rivals, asked).await);
         });
         Self { tenure, standings, leader, elector: Some((resign, released)) }
     }

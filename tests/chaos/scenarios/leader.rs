@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::churn::Stream;
 use super::judge::Verdict;
-use super::stage::{ROLES, Stage};
+use super::stage::{OWN_NAMESPACE, ROLES, Stage};
 use crate::control_plane::{AuditEntry, Options, Process, Signal, User, wait_for};
 
 const SOON: Duration = Duration::from_secs(60);
@@ -217,7 +217,7 @@ pub fn replaced() -> Replaced {
     let handed_over = replicas.take_over(asked, first);
     in_time(&mut broken, "SIGTERM", handed_over, HAND_OVER_MAX);
     let second = replicas.leader(&[first]);
-    let lease = replicas.stage.cluster.get::<Lease>("kube-system", "quorate").unwrap();
+    let lease = replicas.stage.cluster.get::<Lease>(OWN_NAMESPACE, "quorate").unwrap();
     let lease = lease.spec.unwrap();
 
     thread::sleep(CALM);

@@ -148,6 +148,7 @@ fn only_who_may_get_the_metrics_gets_them() {
     let plane = borrow();
     let cluster = plane.cluster();
     let manifests = render(&["image.repository=\"quorate\"", "https={\"enabled\": true}"]);
+    cluster.create_namespace("quorate-system");
     for (_, manifest) in manifests.iter().filter(|(source, _)| source == "rbac.yaml") {
         cluster.apply(manifest);
     }

@@ -12,7 +12,6 @@ use k8s_openapi::api::core::v1::{Namespace, Pod};
 use serde_json::{Value, json};
 
 use super::holds::hold;
-use super::lease::OWN_LEASE;
 use super::{CHART, IMAGE, NAMESPACE, helm};
 use crate::control_plane::{
     ADMIN, Cluster, ControlPlane, Options, User, node, pod, programs, wait_for,
@@ -67,7 +66,7 @@ fn a_release_is_installed_tested_upgraded_and_uninstalled() {
     assert!(notes.contains("audit.schedule has no effect without audit.enabled"), "{notes}");
 
     // The pods are simulated. This process has the permissions of the chart and takes the Lease.
-    let _daemon = plane.start_quorate(&["run", "--http-port=0", OWN_LEASE]);
+    let _daemon = plane.start_quorate(&["run", "--http-port=0"]);
     cluster.create(&pod("default", "db-0").scheduler("quorate").build());
     cluster.wait_until_bound("default", "db-0", SOON);
     assert!(cluster.get::<Lease>(NAMESPACE, "quorate").is_some());

@@ -92,6 +92,7 @@ fn pods_and_admission_policies_need_a_scheduler_inside_or_outside_the_cluster() 
     cluster.create(&pod("default", "db-0").scheduler("quorate").build());
 
     let admin = format!("--kubeconfig={}", plane.kubeconfig(ADMIN).display());
+    cluster.create_namespace("quorate-system");
     let mut daemon = plane.start_quorate(&["run", "--http-port=0", &admin]);
     cluster.wait_until_bound("default", "db-0", SOON);
     assert_eq!(problems(&plane), Vec::<Value>::new());
@@ -126,6 +127,7 @@ fn a_profile_that_competes_with_kube_scheduler_is_a_problem_before_and_after_the
 
     wait_for("the Lease of kube-scheduler", SOON, || competes(&[&admin, &file]));
     assert_eq!(competes(&[&admin]), None);
+    plane.cluster().create_namespace("quorate-system");
     let mut daemon = plane.start_quorate(&["run", "--http-port=0", &admin, &file]);
     daemon.wait_for_line("both compete", SOON);
     wait_for("the Lease of Quorate", SOON, || competes(&[&admin]));

@@ -60,6 +60,7 @@ fn a_pending_member_starts_and_no_other_one_restarts() {
     cluster.create(&node("n1").build());
 
     let admin = format!("--kubeconfig={}", plane.kubeconfig(ADMIN).display());
+    cluster.create_namespace("quorate-system");
     let mut daemon = plane.start_quorate(&["run", "--http-port=0", &admin]);
     for name in ["a", "b"] {
         create_set(&plane, name);

@@ -101,7 +101,7 @@ fn without_a_leader_pods_go_to_kube_scheduler_unless_the_webhook_fails_closed() 
     let check = rig.quorate("check");
     assert!(check.contains("no pod can be created in the labelled namespaces"), "{check}");
 
-    assert!(rig.kubectl("delete clusterrolebinding quorate-lease").0);
+    assert!(rig.kubectl("delete rolebinding quorate --namespace quorate-system").0);
     let closed = rig.replicas::<1>();
     wait_for_scheduler(&rig, Some("quorate"));
     drop(closed);

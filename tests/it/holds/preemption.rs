@@ -134,7 +134,7 @@ fn check(case: Case) {
     for is_killed in [false, true] {
         let mut rig = case.fill();
         let mut leader = start_ready(&rig);
-        wait_for("a leader", TIMEOUT, || rig.cluster.get::<Lease>("kube-system", QUORATE));
+        wait_for("a leader", TIMEOUT, || rig.cluster.get::<Lease>("quorate-system", QUORATE));
         let _successor = start_ready(&rig);
         case.order(&rig, QUORATE);
         if is_killed {

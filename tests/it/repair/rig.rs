@@ -264,15 +264,17 @@ pub fn database(name: &str, disk: &str, policy: &str) -> Value {
 }
 
 /// Creates the CRDs and the objects of the chart. The tests run the scheduler themselves, so this
-/// leaves out its namespace, and returns its arguments.
+/// leaves out its Deployment and what only that needs, and returns its arguments.
 fn install(cluster: &Cluster, values: &[&str]) -> Vec<String> {
     cluster.apply(&String::from_utf8(quorate(&["crds"]).stdout).unwrap());
     cluster.wait_until_served(MOVES);
 
     let objects = objects(&[&["image.repository=\"quorate\""], values].concat());
     let is_needed = |object: &&Value| {
-        object["metadata"]["namespace"] != "quorate-system" && object["kind"] != "Lease"
+        object["metadata"]["namespace"] != "quorate-system"
+            || object["apiVersion"] == "rbac.authorization.k8s.io/v1"
     };
+    cluster.create_namespace("quorate-system");
     let mut needed: Vec<&Value> = objects.iter().filter(is_needed).collect();
     needed.sort_by_key(|object| object["kind"] != "Namespace");
     needed.iter().for_each(|object| cluster.apply(&object.to_string()));
@@ -280,7 +282,6 @@ fn install(cluster: &Cluster, values: &[&str]) -> Vec<String> {
     let deployment = objects.iter().find(|object| object["kind"] == "Deployment").unwrap();
     let arguments = deployment["spec"]["template"]["spec"]["containers"][0]["args"].clone();
     let mut arguments: Vec<String> = serde_json::from_value(arguments).unwrap();
-    // These name objects of the namespace that was left out.
-    arguments.retain(|flag| !flag.starts_with("--config=") && !flag.ends_with("=quorate-system"));
+    arguments.retain(|flag| !flag.starts_with("--config="));
     arguments
 }

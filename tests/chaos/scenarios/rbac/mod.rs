@@ -90,7 +90,7 @@ fn without(
     permission: Permission,
     number: usize,
 ) -> (Denied, Vec<String>) {
-    stage.cluster.delete::<Lease>("kube-system", "quorate");
+    stage.cluster.delete::<Lease>("quorate-system", "quorate");
     stage.plane.skip_audit();
     let stage = &*stage;
     give(stage, roles, &permission, false);
