@@ -73,7 +73,7 @@ struct Metrics {
     plugin_misbehaviour: IntCounterVec,
     bind_conflicts: IntCounter,
     bind_unknown: IntCounter,
-    bind_failed: [IntCounter; 2],
+    bind_failed: IntCounter,
     bindings_in_doubt: GaugeVec,
     kubelet_rejections: IntCounterVec,
     watch_staleness: GaugeVec,
@@ -179,11 +179,6 @@ const BIND_FAILED: Family = Family {
     labels: &[],
     help: "Bindings that failed. Their pods are tried again.",
 };
-const BIND_REJECTED: Family = Family {
-    name: "quorate_bind_rejected_total",
-    labels: &[],
-    help: "Deprecated: the same as quorate_bind_failed_total.",
-};
 const BINDINGS_IN_DOUBT: Family = Family {
     name: "quorate_bindings_in_doubt",
     labels: &[],
@@ -278,7 +273,7 @@ impl Metrics {
             plugin_misbehaviour: all.counters(PLUGIN_MISBEHAVIOUR),
             bind_conflicts: all.counter(BIND_CONFLICTS),
             bind_unknown: all.counter(BIND_UNKNOWN),
-            bind_failed: [all.counter(BIND_FAILED), all.counter(BIND_REJECTED)],
+            bind_failed: all.counter(BIND_FAILED),
             bindings_in_doubt: all.gauges(BINDINGS_IN_DOUBT),
             kubelet_rejections: all.counters(KUBELET_REJECTIONS),
             watch_staleness: all.gauges(WATCH_STALENESS),
@@ -451,7 +446,7 @@ pub(crate) fn bind_unknown() {
 }
 
 pub(crate) fn bind_failed() {
-    METRICS.bind_failed.iter().for_each(IntCounter::inc);
+    METRICS.bind_failed.inc();
 }
 
 pub(crate) fn bindings_in_doubt(bindings: u32) {

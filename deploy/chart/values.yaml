@@ -45,7 +45,7 @@ holds:
 
 # The pods that Quorate creates: holds, placeholders and anchors (docs/reference/installation.md).
 ownPods:
-  # By default repair.placeholders.image, or the pause image of Kubernetes. Only anchors run it.
+  # By default the pause image of Kubernetes. Only anchors run it.
   image: ""
   # More labels, such as {team: platform}. Keys under quorate.dev/ are reserved. The label
   # app.kubernetes.io/name is quorate-own-pod, unless you set it here.
@@ -158,8 +158,6 @@ repair:
   # without repair, in the namespace of holds. With repair, they get the namespace RELEASE-placeholders.
   placeholders:
     enabled: true
-    # The image of holds, placeholders and anchors, unless ownPods.image is set.
-    image: ""
 
 # Let Quorate read the custom resources of database operators. Some of them show how many members a
 # database should have (docs/reference/presets.md). It also reads the node pools of Cluster API and Karpenter.

@@ -25,7 +25,7 @@ use crate::placement::FailureDomains;
 use crate::placement::map::Map;
 use crate::plugins::registry;
 use crate::report::page::HtmlPage;
-use crate::report::{Overview, audit_v1, headline, junit, sarif};
+use crate::report::{Overview, headline, junit, sarif};
 use crate::sim::placer::{Placer, PlacerSettings};
 
 #[derive(Debug, clap::Args)]
@@ -65,9 +65,6 @@ enum AuditFormat {
     Json,
     /// The same fields as YAML.
     Yaml,
-    /// JSON with the older schema quorate.dev/audit/v1.
-    #[value(hide = true)]
-    JsonV1,
     /// The map as a page for browsers.
     Html,
     /// SARIF, for code scanning.
@@ -124,7 +121,6 @@ pub(crate) fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<Ex
     match args.output {
         AuditFormat::Json => print_json(report)?,
         AuditFormat::Yaml => print_yaml(report)?,
-        AuditFormat::JsonV1 => print_json(&audit_v1(report)?)?,
         AuditFormat::Html => {
             let headline = headline(map, &report.health);
             let call = args.scope.invocation();

@@ -1,14 +1,14 @@
 //! The flags for Quorate's own pods: holds, placeholders and anchors.
 
-use super::repair::{image, name};
+use super::repair::name;
 use crate::model::{
     CPU, EPHEMERAL_STORAGE, MEMORY, Quantity, Resources, Str, is_label_key, is_label_value,
 };
-use crate::scheduler::{OwnPodTemplate, PlaceholderSettings};
+use crate::scheduler::OwnPodTemplate;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct OwnPodFlags {
-    /// The image of holds, placeholders and anchors. By default that of placeholders.
+    /// The image of holds, placeholders and anchors. By default the pause image of Kubernetes.
     #[arg(long = "own-pod-image", value_name = "IMAGE", value_parser = image)]
     image: Option<Str>,
     /// A label of these pods. Repeat the flag to add more.
@@ -24,14 +24,19 @@ pub(super) struct OwnPodFlags {
 }
 
 impl OwnPodFlags {
-    pub(super) fn template(self, placeholders: Option<&PlaceholderSettings>) -> OwnPodTemplate {
+    pub(super) fn template(self) -> OwnPodTemplate {
         OwnPodTemplate {
-            image: self.image.or(placeholders.map(|settings| settings.image.clone())),
+            image: self.image,
             labels: OwnPodTemplate::labels_with_name(self.labels),
             pull_secrets: self.pull_secrets,
             requests: Resources::from_amounts(self.requests.iter().map(|(name, it)| (name, it))),
         }
     }
+}
+
+fn image(text: &str) -> Result<Str, &'static str> {
+    let is_valid = !text.is_empty() && !text.contains(char::is_whitespace);
+    is_valid.then(|| text.into()).ok_or("expected the name of an image, without spaces")
 }
 
 fn label(text: &str) -> Result<(Str, Str), &'static str> {

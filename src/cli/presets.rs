@@ -32,7 +32,6 @@ pub(crate) struct PresetsArgs {
 enum PresetsCommand {
     /// Lists the engines that Quorate finds by their images, and which of them are tested against
     /// real processes.
-    #[command(hide = true)]
     Engines {
         /// The format of the output.
         #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]

@@ -22,10 +22,6 @@ pub(super) struct RepairFlags {
     #[arg(long, value_name = "NAMESPACE", value_parser = namespace, requires = "repair",
         conflicts_with = "shadow")]
     repair_placeholder_namespace: Option<Str>,
-    /// The image of these pods.
-    #[arg(long, value_name = "IMAGE", value_parser = image, default_value = PAUSE_IMAGE,
-        hide = true, requires = "repair_placeholder_namespace", conflicts_with = "shadow")]
-    repair_placeholder_image: Str,
     /// The PriorityClass of these pods. It should never preempt.
     #[arg(long, value_name = "NAME", value_parser = name,
         requires = "repair_placeholder_namespace", conflicts_with = "shadow")]
@@ -43,7 +39,7 @@ impl RepairFlags {
     pub(super) fn settings(self) -> Option<RepairSettings> {
         let placeholders = self.repair_placeholder_namespace.map(|namespace| PlaceholderSettings {
             namespace,
-            image: self.repair_placeholder_image,
+            image: PAUSE_IMAGE.into(),
             priority_class: self.repair_placeholder_priority_class.unwrap_or_default(),
         });
 
@@ -64,9 +60,4 @@ pub(super) fn namespace(text: &str) -> Result<Str, &'static str> {
 pub(super) fn name(text: &str) -> Result<Str, &'static str> {
     let is_valid = is_dns_subdomain(text);
     is_valid.then(|| text.into()).ok_or("expected lowercase letters, digits, dashes and dots")
-}
-
-pub(super) fn image(text: &str) -> Result<Str, &'static str> {
-    let is_valid = !text.is_empty() && !text.contains(char::is_whitespace);
-    is_valid.then(|| text.into()).ok_or("expected the name of an image, without spaces")
 }

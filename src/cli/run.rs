@@ -84,10 +84,6 @@ pub(crate) struct RunArgs {
     /// of this PriorityClass in the namespace of holds. It should never preempt.
     #[arg(long, value_name = "NAME", value_parser = super::repair::name)]
     placeholder_priority_class: Option<Str>,
-    /// The image of these pods.
-    #[arg(long, hide = true, value_name = "IMAGE", value_parser = super::repair::image,
-        default_value = PAUSE_IMAGE, requires = "placeholder_priority_class")]
-    placeholder_image: Str,
     #[command(flatten)]
     own_pods: OwnPodFlags,
     #[command(flatten)]
@@ -118,12 +114,11 @@ pub(crate) fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode
     }
     let placeholders = args.placeholder_priority_class.map(|priority_class| PlaceholderSettings {
         namespace: args.hold_namespace.clone(),
-        image: args.placeholder_image,
+        image: PAUSE_IMAGE.into(),
         priority_class,
     });
     let repair = args.repair.settings();
-    let of_repair = repair.as_ref().and_then(|repair| repair.placeholders.as_ref());
-    let own_pods = args.own_pods.template(of_repair.or(placeholders.as_ref()));
+    let own_pods = args.own_pods.template();
     let holds =
         (!args.hold_namespace.is_empty() && args.shadow.is_none()).then_some(HoldSettings {
             namespace: args.hold_namespace,

@@ -55,11 +55,11 @@ pub(crate) struct SimulateArgs {
     #[arg(long, value_name = "N|A..B", conflicts_with = "seed")]
     seeds: Option<SeedRange>,
     /// With --seeds: run only one of several parts, such as 0/4, and print it for --merge.
-    #[arg(long, hide = true, value_name = "INDEX/COUNT")]
+    #[arg(long, value_name = "INDEX/COUNT")]
     #[arg(requires = "seeds", conflicts_with = "faults")]
     shard: Option<Shard>,
     /// Print the result of a sweep from the output of all its shards. `-` is standard input.
-    #[arg(long, hide = true, num_args = 1.., value_name = "FILE")]
+    #[arg(long, num_args = 1.., value_name = "FILE")]
     #[arg(conflicts_with_all = ["input", "faults"])]
     #[arg(conflicts_with_all = ["seed", "seeds", "timeline", "fill", "compare", "infrastructure"])]
     merge: Vec<PathBuf>,

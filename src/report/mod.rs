@@ -2,7 +2,6 @@
 
 mod assumptions;
 mod attention;
-mod audit_v1;
 pub(crate) mod bench;
 pub(crate) mod capacity;
 mod card;
@@ -40,7 +39,6 @@ mod verdict;
 mod why;
 
 pub(crate) use assumptions::assumptions_text;
-pub(crate) use audit_v1::audit_v1;
 pub(crate) use caveats::zones_text;
 pub(crate) use check::{AdvisedCheck, CheckState, advised_text};
 pub(crate) use decision::{decision_text, recorded_text};

@@ -7,7 +7,7 @@ use flate2::read::GzDecoder;
 use quorate::internal::groups::Preset;
 use serde_json::Value;
 
-use super::{fields, json, path, read, releases};
+use super::{fields, json, may_be_gone, path, read, releases};
 use crate::command::run;
 
 /// The first release with a dump, presets and a timeline.
@@ -243,6 +243,7 @@ fn all_chart_values_exist() {
         let file =
             unpacked(&release, "installation.tar.gz", "chart").join("deploy/chart/values.yaml");
         let released = names(&fs::read_to_string(file).unwrap());
-        assert_eq!(released.difference(&current).next(), None, "{release}");
+        let lost = released.difference(&current).find(|name| !may_be_gone(&name[1..]));
+        assert_eq!(lost, None, "{release}");
     }
 }

@@ -40,6 +40,11 @@ fn read(release: &str, file: &str) -> String {
     std::fs::read_to_string(path(release, file)).unwrap()
 }
 
+/// A flag, a metric or a value of the chart can end only with a step in the changelog.
+fn may_be_gone(name: &str) -> bool {
+    include_str!("../../CHANGELOG.md").contains(&format!("`{name}`"))
+}
+
 fn json(line: &str) -> Value {
     let output = quorate(&line.split(' ').collect::<Vec<_>>());
     serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{line}: {output:?}"))
@@ -77,7 +82,7 @@ fn all_commands_and_flags_exist() {
             known.extend(argument.get_short().map(|letter| format!("-{letter}")));
         }
         for flag in flags {
-            assert!(known.contains(flag), "{names:?} lacks {flag}");
+            assert!(known.contains(flag) || may_be_gone(flag), "{names:?} lacks {flag}");
         }
     }
 }
@@ -110,25 +115,10 @@ fn all_json_fields_exist() {
 }
 
 #[test]
-fn the_first_schema_of_the_audit_has_its_types_and_names() {
-    let [old, new] =
-        ["json-v1", "json"].map(|format| json(&format!("--snapshot simulations/demo -o {format}")));
-    assert_eq!(old["schema"], "quorate.dev/audit/v1");
-    assert_eq!(
-        old["findings"][0]["remedy"].as_str().unwrap(),
-        new["findings"][0]["remedy"]["text"]
-    );
-    assert_eq!(old["groups"][0]["tolerance"].as_u64().unwrap(), new["groups"][0]["canLose"]);
-    assert!(old["groups"].as_array().unwrap().iter().any(|group| group["rule"] == "nMinusOne"));
-}
-
-#[test]
 fn all_metrics_exist() {
+    let families = quorate::internal::metrics::families();
     for name in read_all("metrics.txt").lines() {
-        assert!(
-            quorate::internal::metrics::families().iter().any(|family| family.name == name),
-            "{name}"
-        );
+        assert!(families.iter().any(|family| family.name == name) || may_be_gone(name), "{name}");
     }
 }
 

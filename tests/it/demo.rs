@@ -27,10 +27,12 @@ fn help_does_not_list_the_tools_for_testing_or_second_ways() {
     let help = |command| run(command, &["--help"]).stdout;
     let text = help("") + &help("simulate");
 
-    assert!(text.contains("--demo"), "{text}");
-    let text = text + &help("presets");
-    assert!(!text.contains("\n  engines") && !help("check").contains("--manifests"));
-    for tool in ["conformance", "--faults", "--plant", "--if-lost", "explain", "json-v1"] {
+    let text = text + &help("presets") + &help("bench");
+    for feature in ["--demo", "--shard <", "--merge <", "\n  engines", "\n  core"] {
+        assert!(text.contains(feature), "{feature}: {text}");
+    }
+    assert!(!help("check").contains("--manifests"));
+    for tool in ["conformance", "--faults", "--plant", "--if-lost", "explain"] {
         assert!(!text.contains(tool), "{tool}: {text}");
     }
 }

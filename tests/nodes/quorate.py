@@ -14,7 +14,7 @@ CHART = kube.REPOSITORY / "deploy/chart"
 
 IMAGE = "image.repository=test.invalid/quorate,image.tag=new,image.pullPolicy=Never"
 GUARD = "evictionGuard.enabled=true"
-PAUSE_IMAGE = "repair.placeholders.image=test.invalid/pause:1"
+PAUSE_IMAGE = "ownPods.image=test.invalid/pause:1"
 REPAIR = f"repair.enabled=true,{PAUSE_IMAGE}"
 
 

@@ -25,6 +25,9 @@ an emergency, one switch must turn a part off, and for Argo CD each rendering is
 {{- if and $holds (or (has $holds $taken) (hasPrefix "kube-" ((.Values.holds).namespace | default ""))) }}
 {{- fail (printf "holds.namespace: %s has another use. Holds need a namespace of their own, which the chart creates and deletes" $holds) }}
 {{- end }}
+{{- with ((.Values.repair).placeholders).image }}
+{{- fail (printf "repair.placeholders.image is now ownPods.image. Use --set ownPods.image=%s,repair.placeholders.image=" (($.Values.ownPods).image | default .)) }}
+{{- end }}
 {{- range $key, $_ := (.Values.ownPods).labels }}
 {{- if hasPrefix "quorate.dev/" $key }}
 {{- fail (printf "ownPods.labels: %s: keys under quorate.dev/ are reserved" $key) }}
@@ -67,7 +70,6 @@ the name of a value, its default, whether it has an effect, and what it needs fo
   (list "ownPods.requests" dict $hasOwnPods $ownPods)
   (list "repair.dryRun" false $repairs "repair.enabled")
   (list "repair.evictionsPerHour" 60 $repairs "repair.enabled")
-  (list "repair.placeholders.image" "" (or (include "quorate.hasPlaceholdersBesideHolds" .) (and $repairs (include "quorate.placeholderNamespace" .))) "repair.placeholders.enabled, with holds or repair")
   (list "customResources.presets" list $v.customResources.enabled "customResources.enabled")
   (list "admission.presets" list $v.admission.enabled "admission.enabled")
   (list "admission.spread" false $v.admission.enabled "admission.enabled")

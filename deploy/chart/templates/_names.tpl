@@ -96,11 +96,7 @@ user, so that OpenShift can choose another one. */}}
 {{/* The flags of shadow mode or of holds, each after a comma. */}}
 {{- define "quorate.modeFlags" -}}
 {{- $namespace := include "quorate.holdNamespace" . }}
-{{- if include "quorate.hasPlaceholdersBesideHolds" . }}, --placeholder-priority-class={{ .Release.Name }}-placeholder
-{{- if not (and (.Values.repair).enabled (include "quorate.placeholderNamespace" .)) }}
-{{- with ((.Values.repair).placeholders).image }}, {{ printf "--placeholder-image=%s" . | quote }}{{ end }}
-{{- end }}
-{{- end }}
+{{- if include "quorate.hasPlaceholdersBesideHolds" . }}, --placeholder-priority-class={{ .Release.Name }}-placeholder{{ end }}
 {{- if (.Values.shadow).enabled }}, {{ printf "--shadow=%s" (dig "schedulers" (list "default-scheduler") .Values.shadow | join ",") | quote }}
 {{- else if ne $namespace "quorate-holds" }}, --hold-namespace={{ $namespace }}
 {{- end }}
@@ -119,7 +115,6 @@ user, so that OpenShift can choose another one. */}}
 {{- if (.Values.repair).enabled }}, --repair{{ if .Values.repair.dryRun }}=dry-run{{ end }}
 {{- if hasKey .Values.repair "evictionsPerHour" }}, --repair-evictions-per-hour={{ int .Values.repair.evictionsPerHour }}{{ end }}
 {{- with include "quorate.placeholderNamespace" . }}, --repair-placeholder-namespace={{ . }}, --repair-placeholder-priority-class={{ $.Release.Name }}-placeholder
-{{- with $.Values.repair.placeholders.image }}, {{ printf "--repair-placeholder-image=%s" . | quote }}{{ end }}
 {{- end }}
 {{- end }}
 {{- end }}

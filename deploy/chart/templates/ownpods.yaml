@@ -1,7 +1,7 @@
 {{- $isWanted := ne (toJson (.Values.ownPods).admissionPolicy) "false" }}
 {{- if and $isWanted (include "quorate.hasOwnPods" .) (semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version) }}
-{{- /* During an upgrade, the old leader still uses the images that ownPods.image overrides. */}}
-{{- $images := list (.Values.ownPods).image ((.Values.repair).placeholders).image "registry.k8s.io/pause:3.10" }}
+{{- /* During an upgrade, the old leader still uses the image that ownPods.image overrides. */}}
+{{- $images := list (.Values.ownPods).image "registry.k8s.io/pause:3.10" }}
 {{- $classes := list (printf "%s-placeholder" .Release.Name) }}
 # Limits Quorate to holds, placeholders and anchors. Pod Security alone would allow any image, with the
 # volume of any tenant. The policy sees a pod after mutating webhooks, so it allows what clusters often add:
@@ -33,7 +33,7 @@ spec:
         || (has(request.dryRun) && request.dryRun)
   variables:
     - name: images
-      expression: {{ include "quorate.allowedValues" (dict "values" $images "args" .Values.extraArgs "flags" "(own-pod|placeholder|repair-placeholder)-image") }}
+      expression: {{ include "quorate.allowedValues" (dict "values" $images "args" .Values.extraArgs "flags" "own-pod-image") }}
     - name: classes
       expression: {{ include "quorate.allowedValues" (dict "values" $classes "args" .Values.extraArgs "flags" "(repair-)?placeholder-priority-class") }}
     - name: kinds

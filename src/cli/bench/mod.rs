@@ -52,7 +52,6 @@ pub(crate) struct BenchArgs {
 #[derive(Debug, clap::Subcommand)]
 enum What {
     /// Measures the scheduling code on thousands of generated nodes, on one thread.
-    #[command(hide = true)]
     Core(core::CoreArgs),
 }
 

@@ -69,10 +69,9 @@ fn the_policy_exists_where_it_is_needed_and_supported() {
 fn the_policy_has_the_images_of_values_and_extra_arguments_as_text() {
     let values = [
         r#"ownPods.image="a'\"]+[\\""#,
-        r#"repair.placeholders.image="b""#,
-        r#"extraArgs=["--placeholder-image", "c", "--seed=1", "--own-pod-image=d"]"#,
+        r#"extraArgs=["--own-pod-image", "c", "--seed=1", "--own-pod-image=d"]"#,
     ];
-    let expected = json!(["a'\"]+[\\", "b", "registry.k8s.io/pause:3.10", "c", "d"]).to_string();
+    let expected = json!(["a'\"]+[\\", "registry.k8s.io/pause:3.10", "c", "d"]).to_string();
     assert_eq!(policy(&values).unwrap()["spec"]["variables"][0]["expression"], expected);
 }
 

@@ -46,7 +46,6 @@ fn each_mode_gets_only_its_flags_and_permissions() {
     let limit = "--repair-evictions-per-hour=60";
 
     check(&[], &[], &[]);
-    check(&["repair.placeholders.image=\"pause:1\""], &["--placeholder-image=pause:1"], &[]);
     check(&["repair=null"], &[], &[]);
     check(
         &[ENABLED, "repair.dryRun=true"],
@@ -59,13 +58,12 @@ fn each_mode_gets_only_its_flags_and_permissions() {
         &["moves", "resourcequotas", "validatingadmissionpolicies", "pods/eviction", "leases"],
     );
     check(
-        &[ENABLED, "repair.placeholders.image=\"registry.example/pause:1\""],
+        &[ENABLED],
         &[
             "--repair",
             limit,
             "--repair-placeholder-namespace=quorate-placeholders",
             "--repair-placeholder-priority-class=quorate-placeholder",
-            "--repair-placeholder-image=registry.example/pause:1",
         ],
         &[
             "moves",
@@ -88,7 +86,8 @@ fn flags_that_make_no_sense_are_refused() {
     check(&["--repair-placeholder-namespace=spare", "--shadow"], "cannot be used with");
     check(&["--repair=sometimes"], "invalid value 'sometimes'");
     check(&["--repair-evictions-per-hour=5"], "--repair[=<MODE>]");
-    check(&["--repair", "--repair-placeholder-image=pause"], "--repair-placeholder-namespace");
+    let class = "--repair-placeholder-priority-class=low";
+    check(&["--repair", class], "--repair-placeholder-namespace");
     check(&["--repair", "--repair-placeholder-namespace=a.b"], "at most 63 lowercase letters");
 }
 

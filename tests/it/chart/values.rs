@@ -45,7 +45,8 @@ fn the_schema_describes_exactly_the_values() {
     let values: Value = serde_saphyr::from_str(&read("values.yaml")).unwrap();
     let mut wrong = Vec::new();
     compare("", &values, &schema, &mut wrong);
-    assert_eq!(wrong, [".enabled: not in values.yaml", ".global: not in values.yaml"]);
+    let without_default = [".enabled", ".global", ".repair.placeholders.image"];
+    assert_eq!(wrong, without_default.map(|path| format!("{path}: not in values.yaml")));
 }
 
 /// Finds values without a description, and properties without a value.
@@ -95,6 +96,7 @@ fn wrong_values_are_rejected_with_a_helpful_message() {
     check(&[IMAGE, "patience=\"999999d\""], "the number is too large");
     check(&[IMAGE, "requiredLevel=\"zone=a\""], "expected the key of a node label");
     check(&[IMAGE, "image.digest=\"latest\""], "at '/image/digest'");
+    check(&[IMAGE, "repair.placeholders.image=\"pause:1\""], "--set ownPods.image=pause:1,");
     check(&[IMAGE, "affinity.node={}"], "invalid propertyName 'node'");
     check(&[IMAGE, "holds.namespace=\"a.b\""], "at '/holds/namespace'");
     for taken in ["quorate-system", "default", "kube-public", "quorate-placeholders"] {
@@ -116,7 +118,6 @@ fn a_value_without_an_effect_gets_a_warning_that_names_what_it_needs() {
         (r#"holds.namespace="room""#, "holds.enabled"),
         ("repair.dryRun=true", "repair.enabled"),
         ("repair.evictionsPerHour=0", "repair.enabled"),
-        (r#"repair.placeholders.image="pause""#, "repair.placeholders.enabled"),
         (r#"customResources.presets=["strimzi"]"#, "customResources.enabled"),
         (r#"admission.presets=["vault"]"#, "admission.enabled"),
         ("admission.spread=true", "admission.enabled"),
@@ -140,13 +141,11 @@ fn a_value_without_an_effect_gets_a_warning_that_names_what_it_needs() {
         assert!(notes.contains(&format!("{name} has no effect without {switch}")), "{notes}");
     }
 
-    // Shadow mode excludes most of the others, and a dry run has no placeholders.
+    // Shadow mode excludes most of the others.
     let switches = needs[1..].iter().map(|(_, switch)| format!("{switch}=true"));
     let on: Vec<String> =
         needs[1..].iter().map(|(value, _)| (*value).to_owned()).chain(switches).collect();
-    for last in ["repair.dryRun=false", r#"repair.placeholders.image="""#] {
-        objects(&on.iter().map(String::as_str).chain([IMAGE, last]).collect::<Vec<_>>());
-    }
+    objects(&on.iter().map(String::as_str).chain([IMAGE]).collect::<Vec<_>>());
 }
 
 #[test]

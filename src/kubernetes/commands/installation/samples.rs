@@ -27,7 +27,7 @@ impl Default for LargestMember {
 
 /// A pod of this scheduler. It is small, so that it fits into the quota of a tenant.
 pub(super) fn member(namespace: &Str, scheduler: &str, flags: &Flags<'_>) -> Value {
-    let template = template(flags, placeholder_settings(flags).as_ref());
+    let template = template(flags);
     let key = PodKey::new(namespace.clone(), "quorate-check");
     let requests = Resources { milli_cpu: 100, memory: 128 << 20, ..Resources::default() };
     let mut pod = template.idle_pod(&key, PAUSE_IMAGE, "", &requests);
@@ -43,7 +43,7 @@ pub(super) fn sample(
     requests: &Resources,
 ) -> Option<(Str, Value)> {
     let settings = placeholder_settings(flags);
-    let template = template(flags, settings.as_ref());
+    let template = template(flags);
     let namespace: Str = match kind {
         OwnPodKind::Hold => hold_namespace(flags)?.into(),
         OwnPodKind::Placeholder | OwnPodKind::Anchor => settings.as_ref()?.namespace.clone(),
@@ -84,21 +84,20 @@ pub(super) fn placeholder_settings(flags: &Flags<'_>) -> Option<PlaceholderSetti
     };
     Some(PlaceholderSettings {
         namespace: namespace.into(),
-        image: flags.value(&format!("{prefix}-image")).unwrap_or(PAUSE_IMAGE).into(),
+        image: PAUSE_IMAGE.into(),
         priority_class: flags.value(&format!("{prefix}-priority-class")).unwrap_or("").into(),
     })
 }
 
-fn template(flags: &Flags<'_>, placeholders: Option<&PlaceholderSettings>) -> OwnPodTemplate {
+fn template(flags: &Flags<'_>) -> OwnPodTemplate {
     let pairs = |flag| flags.values(flag).filter_map(|pair| pair.split_once('='));
     let requests: Vec<(Str, Quantity)> = pairs("--own-pod-request")
         .filter_map(|(name, amount)| Some((name.into(), Quantity::parse(amount).ok()?)))
         .collect();
     let labels = pairs("--own-pod-label").map(|(key, value)| (key.into(), value.into()));
-    let image = flags.value("--own-pod-image").map(Str::from);
 
     OwnPodTemplate {
-        image: image.or(placeholders.map(|settings| settings.image.clone())),
+        image: flags.value("--own-pod-image").map(Str::from),
         labels: OwnPodTemplate::labels_with_name(labels),
         pull_secrets: flags.values("--own-pod-pull-secret").map(Str::from).collect(),
         requests: Resources::from_amounts(requests.iter().map(|(name, amount)| (name, amount))),
