@@ -107,8 +107,8 @@ priorityClassName: null
 # for them. This creates one for priorityClassName and one for holds, with limits that are never reached.
 resourceQuota: true
 
-# Each pod of the cluster takes up to 2.5 KB of memory. The request equals the limit, so that the
-# kubelet evicts other pods first. The pod of `helm test` has these resources too.
+# The memory grows with the pods of the cluster (docs/development/benchmarks.md#memory-of-a-placed-pod). The request
+# equals the limit, so that the kubelet evicts other pods first. The pod of `helm test` has these resources too.
 resources:
   requests: {cpu: 100m, memory: 512Mi}
   limits: {memory: 512Mi}
@@ -222,13 +222,13 @@ userRoles:
 flowSchema:
   enabled: false
 
-# Check regularly whether one failure would stop a database that a better placement or more failure
-# domains would protect. If so, the Job fails. Its log shows what to do, and stays for a day.
+# Check regularly whether one failure would stop a database that is built to lose a member, now or when all
+# its members are healthy. If so, the Job fails. Its log shows what to do, and stays for a day.
 audit:
   enabled: false
   # As in crontab.
   schedule: "0 6 * * *"
-  # A cluster with 5,000 nodes and 100,000 pods needs about 1 GiB.
+  # The memory grows with the cluster. Raise the limit if a Job ends with OOMKilled.
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 1Gi}

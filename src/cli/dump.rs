@@ -1,4 +1,4 @@
-//! `quorate dump`: writes what the other commands read from a cluster, and no secrets.
+//! `quorate dump`: writes what the other commands read from a cluster.
 
 use std::io::{self, BufWriter, Write};
 use std::process::ExitCode;

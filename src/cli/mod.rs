@@ -114,7 +114,10 @@ enum Command {
     #[command(mut_arg("example_zones", |flag| flag.hide(true)))]
     #[command(mut_arg("example_hosts", |flag| flag.hide(true)))]
     Check(check::CheckArgs),
-    /// Writes all that these commands read from a cluster, without secrets, for --snapshot.
+    /// Writes all that these commands read from a cluster, for --snapshot.
+    ///
+    /// It has no Secrets. Look through it before you share it: the status of a pod can quote a
+    /// password, and so can the text of an event, which a dump of files keeps.
     Dump(dump::DumpArgs),
     /// Simulates how pods are scheduled, in an experiment, a dump or manifests. Without an input,
     /// it reads the running cluster, and changes nothing in it.

@@ -34,7 +34,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ dig "schedulerName" "quorate" (first (.Values.config.profiles | default (list dict))) }}
 {{- end }}
 
-{{/* The ServiceAccount of the scheduler. Values of older charts do not mention it. */}}
+{{/* The ServiceAccount of the scheduler. */}}
 {{- define "quorate.serviceAccount" -}}
 {{ (.Values.serviceAccount).name | default .Release.Name }}
 {{- end }}
@@ -80,7 +80,7 @@ user, so that OpenShift can choose another one. */}}
 {{ ternary "https" "http" .Values.https.enabled }}
 {{- end }}
 
-{{/* The namespace of holds; empty if there are none. Values of older charts do not mention them. */}}
+{{/* The namespace of holds; empty if there are none. */}}
 {{- define "quorate.holdNamespace" -}}
 {{- $holds := .Values.holds | default dict }}
 {{- if and (dig "enabled" true $holds) (not (.Values.shadow).enabled) }}
@@ -110,7 +110,7 @@ user, so that OpenShift can choose another one. */}}
 {{- end }}
 {{- end }}
 
-{{/* The flags of repair, each after a comma. After `helm upgrade --reuse-values`, values can be missing. */}}
+{{/* The flags of repair, each after a comma. */}}
 {{- define "quorate.repairFlags" -}}
 {{- if (.Values.repair).enabled }}, --repair{{ if .Values.repair.dryRun }}=dry-run{{ end }}
 {{- if hasKey .Values.repair "evictionsPerHour" }}, --repair-evictions-per-hour={{ int .Values.repair.evictionsPerHour }}{{ end }}

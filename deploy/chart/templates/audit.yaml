@@ -6,7 +6,7 @@
 {{- $jobs = append $jobs (dict "name" "audit" "values" .Values.audit "args" (list "audit") "folders" $folders "deadline" 3600 "lifetime" 86400) }}
 {{- end }}
 {{- if (.Values.forecast).enabled }}
-{{- /* `helm upgrade --reuse-values` from an older chart has none of the defaults. */}}
+{{- /* A value that is set to null keeps its default. */}}
 {{- $values := merge (dict) .Values.forecast (dict "schedule" "*/15 * * * *" "failOn" (list "stop" "blocked" "lost-data")) }}
 {{- $args := list "what-if" "upgrade" "--allow-reboot" (printf "--fail-on=%s" (join "," $values.failOn)) }}
 {{- with $values.accept }}

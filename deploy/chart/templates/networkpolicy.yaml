@@ -12,7 +12,7 @@ spec:
       app.kubernetes.io/instance: {{ .Release.Name }}
   policyTypes: [Ingress, Egress]
   ingress:
-    # Metrics. The answers contain no names of pods or nodes.
+    # Metrics. Their labels name databases and namespaces.
     - ports:
         - { port: {{ include "quorate.protocol" . }}, protocol: TCP }
     {{- if include "quorate.isExtended" . }}

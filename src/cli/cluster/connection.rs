@@ -32,8 +32,8 @@ pub(crate) struct ConnectionArgs {
     #[arg(long, conflicts_with_all = ["snapshot", "demo"], value_name = "DURATION",
         value_parser = timeout)]
     request_timeout: Option<Duration>,
-    /// Ask Redis, Valkey, Patroni and etcd for their roles. This runs their clients in their pods,
-    /// with kubectl exec.
+    /// Ask Redis, Valkey, Patroni, CloudNativePG and etcd for their roles. This runs their clients
+    /// in their pods, with kubectl exec.
     #[arg(long, conflicts_with_all = ["snapshot", "demo"])]
     pub ask: bool,
     /// All requests of a command share one login.

@@ -54,7 +54,6 @@ fn pods_can_be_created_only_in_the_namespace_of_holds() {
     };
 
     check(&[], &[], &[HOLDS]);
-    // The values of an older chart, after `helm upgrade --reuse-values`.
     check(&["holds=null", "shadow=null", "affinity=null", "extraArgs=null"], &[], &[HOLDS]);
     check(&["holds.namespace=\"123\""], &["--hold-namespace=123"], &["123"]);
     check(&["holds.enabled=false"], &["--hold-namespace="], &[]);
