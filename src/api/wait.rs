@@ -93,3 +93,19 @@ impl WaitRecord {
         serde_json::to_string(self).unwrap_or_default().into()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_annotation_of_1fad79d4_opens_whole() {
+        let stored = concat!(
+            r#"{"uid":"a","since":"2026-12-29T14:23:47Z","until":"2026-12-29T14:40:00Z","#,
+            r#""longSince":"2026-12-29T14:25:00Z","from":"b1","zones":["c"],"hosts":["c1"],"#,
+            r#""newHost":true,"otherZone":true,"promised":true,"#,
+            r#""refusal":{"at":"2026-12-29T14:26:00Z","reason":"max size"}}"#,
+        );
+        assert_eq!(serde_json::from_str::<WaitRecord>(stored).unwrap().text(), stored);
+    }
+}
