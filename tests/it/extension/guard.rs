@@ -94,7 +94,7 @@ fn a_silent_node_counts_as_down_and_a_guard_can_fail_closed() {
     assert_eq!(evict(&rig, "db-2", &dry).0, 500);
 }
 
-/// Also the benchmark of the guard: see `docs/reference/performance.md`.
+/// Also the benchmark of the guard: see `docs/development/benchmarks.md`.
 #[test]
 #[ignore = "needs the control plane"]
 fn of_concurrent_evictions_through_two_replicas_only_one_passes() {
