@@ -71,7 +71,12 @@ fn failures<'a>(entries: &[&'a Entry]) -> BTreeSet<&'a Str> {
 /// The object of an entry that has no subject. Only its own title says what it is about, so it
 /// shares no card with other objects.
 fn alone(entry: &Entry) -> Option<&String> {
-    (entry.subjects().is_empty() && entry.gist.databases.is_empty()).then_some(&entry.object)
+    // Made-up nodes have no names, but a title can speak of "some nodes".
+    let is_of_nodes = entry.gist.effect.subject() == Subject::Node;
+    if is_of_nodes || !entry.subjects().is_empty() || !entry.gist.databases.is_empty() {
+        return None;
+    }
+    Some(&entry.object)
 }
 
 /// The items with equal keys, in the order of the first of each.

@@ -233,7 +233,7 @@ fn the_table_of_flags_matches_the_program() {
 
 #[test]
 fn the_table_of_kinds_has_each_kind_with_its_gates() {
-    let rows = table(&read("docs/reference/audit.md"), "| kinds |");
+    let rows = table(&read("docs/reference/audit.md"), "| kinds | always fails `--fail-on` |");
     for kind in FindingKind::ALL {
         let name = format!("`{}`", serde_json::json!(kind).as_str().unwrap());
         let gates = kind.gates().iter().map(|gate| gate.to_possible_value().unwrap());

@@ -86,7 +86,8 @@ kinds! {
     BudgetMayBlock, [Unknown], "It is not known whether a PodDisruptionBudget blocks a drain";
     DependencyDown, [], "A database depends on one that is down";
     LateFailover, [], "One failure would take all pods of an operator";
-    Dependency, [Placement, NotGuaranteed], "A database depends on one that one failure would stop";
+    Dependency, [Placement, NotGuaranteed],
+        "A database depends on something that one failure would stop";
     Spot, [], "A database depends on spot nodes";
     NotGuaranteed, [NotGuaranteed], "Nothing guarantees that the members of a database are spread";
     PlacedByStorage, [NotGuaranteed], "The storage decides where the members of a database go";

@@ -339,7 +339,7 @@ fn a_stateful_set_that_no_preset_knows_is_a_guess_and_says_so() {
     let report = report(&cluster(six_nodes(), pods.collect()));
     let group = &report.groups[0];
     assert!(group.rule_is_guess && group.preset.is_none());
-    let Finding { domains, remedy, .. } = told(&report, FindingKind::Incomplete)[0];
+    let Finding { domains, remedy, .. } = told(&report, FindingKind::UncertainStop)[0];
     assert!(!domains.is_empty() && !is_any_stopped(&report));
     assert_eq!(remedy.resource.as_deref(), Some("StatefulSet x"));
 }
