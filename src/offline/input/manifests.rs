@@ -166,10 +166,20 @@ impl Reader<'_> {
                 Ok(text) => self.add_text(&file, &text)?,
                 Err(error) if may_be_policy(&file) => return Err(error),
                 Err(_) if TEMPLATES.contains(&&*ending(&file)) && !may_be_manifest(&file) => {}
+                // It may have a database. The note about a chart covers the files in it.
+                Err(error @ InputError::NotText { .. })
+                    if may_be_manifest(&file) && !self.is_in_chart(&file) =>
+                {
+                    return Err(error);
+                }
                 Err(error) => self.flaws.push(error),
             }
         }
         Ok(())
+    }
+
+    fn is_in_chart(&self, file: &Path) -> bool {
+        self.charts.iter().any(|chart| file.starts_with(chart))
     }
 
     /// It can name only files in `folder`.
@@ -342,7 +352,7 @@ impl Reader<'_> {
         }
 
         let place = document.start(file);
-        let is_in_chart = self.charts.iter().any(|chart| file.starts_with(chart));
+        let is_in_chart = self.is_in_chart(file);
         let is_workload = ["Deployment", "StatefulSet"].contains(&kind);
         if may_be_broken && !document.is_template() && (matters || is_workload) {
             let name = format!("{kind} in {}", file.display());
@@ -485,7 +495,7 @@ fn may_be_policy(file: &Path) -> bool {
 
 /// For a file that is no text.
 fn may_be_manifest(file: &Path) -> bool {
-    Opened::file(file).is_ok_and(|opened| opened.mentions("kind"))
+    Opened::file(file).is_ok_and(|opened| opened.mentions("apiVersion"))
 }
 
 fn file_name(path: &Path) -> String {

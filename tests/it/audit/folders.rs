@@ -285,3 +285,15 @@ fn a_policy_that_cannot_be_read_fails_each_gate() {
         check(&[("policy.yaml", &policy)], exit, &["olicy"], &[]);
     }
 }
+
+#[test]
+fn a_manifest_that_is_no_text_ends_the_audit_of_its_folder() {
+    let etcd = fs::read_to_string("simulations/etcd.yaml").unwrap();
+    let unmarked: Vec<u8> = etcd.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let latin = [b"# M\xe4rz\n", etcd.as_bytes()].concat();
+    for (bytes, cause) in [(unmarked, "without a byte order mark"), (latin, "not UTF-8 text")] {
+        let folder = saved_folder(&[("a.yaml", &etcd)]);
+        fs::write(format!("{folder}/b.yaml"), bytes).unwrap();
+        run("audit", &[&folder]).exits(2).warns("b.yaml").warns(cause);
+    }
+}
