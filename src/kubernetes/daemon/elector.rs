@@ -3,7 +3,7 @@
 use std::future::pending;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -34,6 +34,8 @@ pub(super) type Standings = Option<watch::Receiver<Standing>>;
 pub(super) struct Elector {
     election: Election,
     place: LeaseName,
+    /// The Lease that has kept this candidate from starting.
+    rival: Arc<OnceLock<String>>,
     client: Client,
     clock: Clock,
     /// The last known Lease object.
@@ -92,6 +94,7 @@ impl Elector {
             outage: Arc::default(),
             election: Election::new(settings),
             place,
+            rival: Arc::default(),
             client,
             clock,
             object: None,
@@ -106,6 +109,10 @@ impl Elector {
         self.sign.clone()
     }
 
+    pub(super) fn rival(&self) -> Arc<OnceLock<String>> {
+        self.rival.clone()
+    }
+
     pub(super) fn standings(&self) -> watch::Receiver<Standing> {
         self.standing.subscribe()
     }
@@ -118,11 +125,7 @@ impl Elector {
             rival = find_rival(&self.client, &self.place, rivals, &self.outage) => rival,
         };
         if let Some(rival) = rival {
-            tracing::error!(
-                "The Lease {rival} exists, and its holder would lead beside that of {}. Stop all \
-                 replicas and delete it, or keep the Lease in its namespace.",
-                self.place
-            );
+            _ = self.rival.set(rival.to_string());
             self.standing.send_replace(Standing::Lost);
             return false;
         }

@@ -32,8 +32,8 @@ mod tasks;
 
 use std::io;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -149,6 +149,11 @@ pub(crate) enum DaemonError {
     Died(&'static str),
     #[error("the lease was lost")]
     LeaseLost,
+    #[error(
+        "the Lease {0} exists, and its holder would be a second leader. Stop all replicas and \
+         delete it, or keep the Lease in its namespace"
+    )]
+    RivalLease(String),
 }
 
 /// The part of the daemon for leader election.
@@ -156,6 +161,8 @@ struct ElectionHandle {
     tenure: Arc<Tenure>,
     standings: Standings,
     leader: LeaderSign,
+    /// The Lease that has kept this process from starting.
+    rival: Arc<OnceLock<String>>,
     /// Asks the elector to resign, and returns whether it has released the lease; none without
     /// leader election.
     elector: Option<(oneshot::Sender<()>, oneshot::Receiver<bool>)>,
@@ -267,7 +274,13 @@ impl ElectionHandle {
     /// A daemon that never writes.
     fn never(clock: Clock) -> Self {
         let leader = LeaderSign::always(clock);
-        Self { tenure: Arc::new(Tenure::none()), standings: None, leader, elector: None }
+        Self {
+            tenure: Arc::new(Tenure::none()),
+            standings: None,
+            leader,
+            rival: Arc::default(),
+            elector: None,
+        }
     }
 
     fn start(
@@ -302,19 +315,24 @@ impl ElectionHandle {
         let elector = Elector::new(settings, place, client, clock, tenure.clone());
         let standings = Some(elector.standings());
         let leader = elector.sign();
+        let rival = elector.rival();
         let (resign, asked) = oneshot::channel();
         let (done, released) = oneshot::channel();
         tasks.start("elector", async move {
             // There is no receiver if the lease is lost.
             _ = done.send(elector.run(&candidacy.rivals, asked).await);
         });
-        Self { tenure, standings, leader, elector: Some((resign, released)) }
+        Self { tenure, standings, leader, rival, elector: Some((resign, released)) }
     }
 
     /// Returns the hash of all decisions.
     async fn finish(self, ended: DriverEnd) -> Result<String, DaemonError> {
         let DriverEnd::Stopped { decisions_hash, settled } = ended else {
-            return Err(DaemonError::LeaseLost);
+            return Err(self
+                .rival
+                .get()
+                .cloned()
+                .map_or(DaemonError::LeaseLost, DaemonError::RivalLease));
         };
         self.resign(settled).await;
         Ok(decisions_hash)

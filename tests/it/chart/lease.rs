@@ -227,7 +227,7 @@ fn upgrade_without_the_step(replicas: &mut Replicas<'_>, tool: Tool) {
         assert!(output.status.success(), "{output:?}");
         let mut new = start_replica(plane, Release::New);
         new.wait_for_line(REFUSAL, SOON);
-        assert_eq!(new.wait_for_exit(SOON).code(), Some(1));
+        assert_eq!(new.wait_for_exit(SOON).code(), Some(2));
         replicas.ended.push(new);
         replicas.wait_for_binding();
         shell(plane, &tool.command(plane, Release::Old));
