@@ -1,6 +1,7 @@
 //! Findings as SARIF 2.1.0, which code scanning and CI systems show.
 
 use std::collections::BTreeSet;
+use std::path::{Component, Path, PathBuf};
 
 use itertools::Itertools;
 use serde_json::{Value, json};
@@ -23,9 +24,12 @@ pub(crate) fn sarif(report: &AuditReport, source: &str) -> Value {
     let kinds: BTreeSet<FindingKind> = report.findings.iter().map(|finding| finding.kind).collect();
     let rules = kinds.into_iter().map(rule);
 
+    // `m`, `m/` and `./m` are one input.
+    let input = Path::new(source).components().filter(|part| *part != Component::CurDir);
+    let input = input.collect::<PathBuf>().display().to_string();
     // An alert stays the same while these do, whatever its text and the other findings are.
     let results = report.findings.iter().map(|finding| {
-        let identity = json!([source, finding.kind, finding.group, finding.subject]);
+        let identity = json!([input, finding.kind, finding.group, finding.subject]);
         let hash = xxh3_64(identity.to_string().as_bytes());
         result(finding, &format!("{hash:016x}:1"), source)
     });

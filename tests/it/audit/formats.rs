@@ -60,6 +60,18 @@ fn an_alert_keeps_its_identity_when_another_of_its_kind_is_mended() {
 }
 
 #[test]
+fn the_spelling_of_a_path_changes_no_fingerprint() {
+    let first = |path: &str| {
+        let sarif = run("audit --output sarif", &[path]).json();
+        sarif["runs"][0]["results"][0]["partialFingerprints"].as_object().unwrap().clone()
+    };
+    assert_eq!(
+        first("./tests/data/cases/kafka-empty-dir/"),
+        first("tests/data/cases/kafka-empty-dir")
+    );
+}
+
+#[test]
 fn lost_data_and_a_loose_budget_are_two_kinds_of_alerts() {
     let mut dump = Dump::case("kafka-empty-dir");
     let namespace = dump.all("Pod").next().unwrap()["metadata"]["namespace"].clone();
