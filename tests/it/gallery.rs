@@ -6,6 +6,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use quorate::internal::analysis::audit::FindingKind;
+
 use crate::command::{Answer, run};
 use crate::fix::reader::{list, text};
 
@@ -119,9 +121,11 @@ fn each_kind_of_finding_and_obstacle_has_a_screen() {
     let mut kinds = BTreeSet::new();
     for (arguments, output) in screens() {
         let words = Vec::from_iter(output.split_whitespace()).join(" ");
-        if arguments.starts_with("audit") {
+        if arguments.starts_with("audit") || arguments.starts_with("fix") {
             let report = run(&arguments, &["-o=json"]).json();
-            let shown = list(&report["findings"]).filter(|it| words.contains(text(&it["title"])));
+            let of_fix = list(&report["changes"]).map(|change| &change["finding"]);
+            let findings = list(&report["findings"]).chain(of_fix);
+            let shown = findings.filter(|it| words.contains(text(&it["title"])));
             kinds.extend(shown.map(|it| it["kind"].to_string()));
         } else if arguments.starts_with("what-if upgrade") {
             let report = run(&arguments, &["-o=json"]).json();
@@ -129,7 +133,6 @@ fn each_kind_of_finding_and_obstacle_has_a_screen() {
             kinds.extend(all.map(|it| it["kind"].to_string()));
         }
     }
-    // Neither type can get a new variant, because both are released.
-    let [findings, obstacles] = [18, 5];
-    assert_eq!(kinds.len(), findings + obstacles, "{kinds:?}");
+    let obstacles = 5;
+    assert_eq!(kinds.len(), FindingKind::ALL.len() + obstacles, "{kinds:?}");
 }

@@ -1,0 +1,5 @@
+apiVersion: quorate.dev/v1alpha1
+kind: PlacementPolicy
+metadata: {name: orders, namespace: db}
+spec:
+  desiredSize: {{ replicas }}
