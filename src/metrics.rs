@@ -83,11 +83,8 @@ struct Metrics {
     cache_differences: IntCounterVec,
     shadowed: IntCounterVec,
     shadow_pending: GaugeVec,
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     shadowed_members: IntCounterVec,
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     shadow_exposed: GaugeVec,
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     shadow_untried: GaugeVec,
     calls: IntCounterVec,
     reports: IntCounterVec,

@@ -14,7 +14,6 @@ pub(crate) mod gist;
 pub(crate) mod plan;
 pub(crate) mod policy_status;
 pub(crate) mod present;
-#[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 pub(crate) mod problems;
 pub(crate) mod recovery;
 pub(crate) mod rendering;

@@ -32,7 +32,6 @@ impl Verdict {
     }
 
     /// Rates the databases of these groups directly, for callers that have no map.
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub(crate) fn of_groups(groups: &[GroupStanding<'_>], domains: &FailureDomains) -> Self {
         Self::sum(groups.iter().map(|group| {
             (group.key.database(), (Stops::of(group, domains).rating(), !group.is_tolerant()))

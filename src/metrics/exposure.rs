@@ -154,7 +154,6 @@ pub(crate) fn group_health(down: usize, unknown: usize) {
 }
 
 /// Sets the numbers of databases with each verdict, and of those at risk at each level.
-#[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 pub(crate) fn databases(by_verdict: &[(&str, usize)], by_level: &[(&str, usize)]) {
     let Exposure { databases, databases_at_risk, .. } = &METRICS.exposure;
     databases_at_risk.reset();

@@ -1,5 +1,4 @@
 //! The metrics of calls to scheduler extenders. The label `extender` is the `urlPrefix`.
-#![cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 
 use std::time::Duration;
 

@@ -99,7 +99,6 @@ impl ProblemMetrics {
 }
 
 /// Exports the first of these problems by name, and counts the others.
-#[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 pub(crate) fn problems(ranked: &[(Problem, Standing)]) {
     METRICS.problems.set(ranked);
 }

@@ -157,7 +157,6 @@ impl RoleChange {
     /// Returns the Move object that records the change of roles. An older release of Quorate
     /// ignores `spec.kind`, and mistakes this object for a move that makes room for a pending
     /// member. That is harmless, because such a release can only cancel it.
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub(crate) fn object(&self, salt: &str) -> api::Move {
         let Seated { pod, node, .. } = &self.replica;
         let stays = Move::new(pod, Str::default(), node.clone());

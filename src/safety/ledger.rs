@@ -68,7 +68,6 @@ pub(crate) enum Ruling {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Limit {
     After(Duration),
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     Never,
 }
 

@@ -103,7 +103,6 @@ pub struct Scheduler {
     /// The profiles, by schedulerName.
     frameworks: BTreeMap<Str, Arc<Framework>>,
     cache: Cache,
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub(crate) presets: groups::Presets,
     queue: Queue,
     binder: Binder,

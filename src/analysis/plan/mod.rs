@@ -43,7 +43,6 @@ pub struct PlanQuestion<'a> {
 }
 
 /// One action of a plan: a member moves, members change roles, or an interrupted move is finished.
-#[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 pub enum Planned {
     Departure(Box<moves::Move>),
     Roles(Box<RoleChange>),

@@ -53,7 +53,6 @@ pub(crate) struct Question {
     /// of them, and exits with [`Question::FAILED`] if the client fails.
     script: &'static [&'static str],
     /// The command for an image without a shell; empty if there is none.
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub without_shell: &'static [&'static str],
     /// The text of the assumption that reports drop once this question has been answered.
     settles: Option<&'static str>,
@@ -115,7 +114,6 @@ impl Question {
     #[cfg(feature = "kubernetes")]
     pub(crate) const FAILED: i32 = 9;
 
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub(crate) fn script(&self) -> String {
         PRELUDE.to_owned() + &self.script.concat()
     }

@@ -66,7 +66,6 @@ pub(crate) struct Executor {
 
 /// How a member leaves its place.
 #[derive(Clone, Debug)]
-#[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 pub(crate) enum Method {
     Eviction,
     /// The commands of the database's replacement procedure remove the member.
@@ -168,7 +167,6 @@ pub(crate) enum CallResult {
     NotSent(String),
     /// The eviction was refused, but should be tried again, because the status of a
     /// PodDisruptionBudget lags behind its pods.
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     Later(String),
     Unknown,
 }

@@ -38,7 +38,6 @@ pub(crate) struct OwnPodTemplate {
 
 impl OwnPodTemplate {
     /// The labels of the flags, and a name unless they have one, because many clusters demand it.
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub(crate) fn labels_with_name(
         labels: impl IntoIterator<Item = (Str, Str)>,
     ) -> BTreeMap<Str, Str> {
