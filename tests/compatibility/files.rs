@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use flate2::read::GzDecoder;
+use itertools::Itertools;
 use quorate::internal::groups::Preset;
 use serde_json::Value;
 
@@ -36,7 +37,9 @@ pub fn is_within(old: &Value, new: &Value) -> bool {
 
 #[test]
 fn a_dump_a_move_and_a_policy_lose_no_field() {
-    for release in releases("dump.json") {
+    let files =
+        |release: &String| ["dump.json", "move.yaml", "policy.yaml"].map(|it| read(release, it));
+    for release in releases("dump.json").unique_by(files) {
         let file = format!("tests/compatibility/{release}/dump.json");
         let folder = format!("tests/compatibility/{release}");
         let again = json(&format!(
@@ -163,7 +166,7 @@ fn a_short_experiment_has_the_same_nodes_and_databases() {
 
 #[test]
 fn a_dump_gets_the_same_verdict() {
-    for release in releases("dump.json") {
+    for release in releases("dump.json").unique_by(|release| read(release, "dump.json")) {
         let file = format!("tests/compatibility/{release}/dump.json");
         let report = json(&format!("--snapshot {file} -o json"));
         let findings = report["findings"].as_array().unwrap().iter();

@@ -294,6 +294,6 @@ fn a_manifest_that_is_no_text_ends_the_audit_of_its_folder() {
     for (bytes, cause) in [(unmarked, "without a byte order mark"), (latin, "not UTF-8 text")] {
         let folder = saved_folder(&[("a.yaml", &etcd)]);
         fs::write(format!("{folder}/b.yaml"), bytes).unwrap();
-        run("audit", &[&folder]).exits(2).warns("b.yaml").warns(cause);
+        refused("audit", &[&folder]).says("b.yaml").says(cause);
     }
 }

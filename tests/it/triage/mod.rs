@@ -149,7 +149,7 @@ fn each_name_of_a_merged_card_keeps_its_file_and_line() {
 fn sarif_has_a_title_for_each_kind_the_numbers_of_steps_and_no_placeholders() {
     let sarif = cloud().ask("audit -o=sarif").json();
     let rules = &sarif["runs"][0]["tool"]["driver"]["rules"];
-    check_json(rules, &["depends on something"], &["A database is at risk"]);
+    check_json(rules, &["all pods of an operator"], &["A database is at risk"]);
     let results = sarif["runs"][0]["results"].as_array().unwrap().iter();
     let text = String::from_iter(results.map(|it| it["message"]["text"].as_str().unwrap()));
     assert!(text.contains("Fix: 2. Move pod") && text.contains("{{\"labelSelector"), "{text}");
