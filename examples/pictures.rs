@@ -9,7 +9,9 @@ use std::process::{Command, Stdio};
 
 use anstyle::RgbColor;
 use anstyle_svg::{Palette, Term, WIN10_CONSOLE};
-use quorate::internal::analysis::audit::{Acceptances, AuditQuestion, AuditReport, audit};
+use quorate::internal::analysis::audit::{
+    Acceptances, AuditQuestion, AuditReport, Failure, Gate, audit,
+};
 use quorate::internal::framework::Framework;
 use quorate::internal::groups::{Catalogue, built_in};
 use quorate::internal::offline::input::read_snapshot;
@@ -96,7 +98,9 @@ fn terminal(map: &Map, report: &AuditReport) -> String {
     let flags = ["--snapshot".to_owned(), DEMO.to_owned()];
     let invocation = &Invocation::new("quorate", flags.to_vec());
     let screen = &Screen { columns: COLUMNS, is_colored: true };
-    let output = Overview { map, report, invocation, screen, is_verbose: false }.text(None);
+    let failure = &Failure::of_audit(report, Gate::DEFAULT);
+    let output =
+        Overview { map, report, invocation, screen, failure, is_verbose: false }.text(false);
     let Palette(mut colors) = WIN10_CONSOLE;
     COLORS.iter().for_each(|(place, color)| colors[*place] = *color);
     let term = Term::new().palette(Palette(colors));

@@ -6,7 +6,8 @@
 pub mod analysis {
     pub mod audit {
         pub use crate::analysis::audit::{
-            Acceptances, AuditQuestion, AuditReport, Finding, FindingKind, Loss, Remedy, audit,
+            Acceptances, AuditQuestion, AuditReport, Failure, Finding, FindingKind, Gate, Loss,
+            Remedy, audit,
         };
     }
 

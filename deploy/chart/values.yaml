@@ -222,8 +222,8 @@ userRoles:
 flowSchema:
   enabled: false
 
-# Check regularly whether one failure would stop a database that is built to lose a member, now or when all
-# its members are healthy. If so, the Job fails. Its log shows what to do, and stays for a day.
+# Check regularly whether a database is down, or one failure would stop a database that is built to lose
+# a member. If so, the Job fails. Its log shows what to do, and stays for a day.
 audit:
   enabled: false
   # As in crontab.
@@ -243,8 +243,8 @@ forecast:
   enabled: false
   # As in crontab. After a repair, the alert lasts until the next run.
   schedule: "*/15 * * * *"
-  # What fails a run, as in `quorate what-if upgrade --fail-on`.
-  failOn: [stop, blocked, lost-data]
+  # What fails a run, as in `quorate what-if upgrade --fail-on`. Empty for the default of that command.
+  failOn: []
   # The text of a file for --accept. For example: --set-file forecast.accept=accepted.yaml
   accept: ""
   # More flags, such as [--replace] if upgrades replace your machines.

@@ -10,9 +10,9 @@ use clap::ValueEnum;
 use super::cluster::{Cluster, ScopeArgs, lacks_nodes, snapshot, warn};
 use super::selection::{Selection, SelectorArgs, node_name};
 use super::terminal::screen;
-use super::{FOUND, accept_file, print, print_json, print_yaml};
+use super::{accept_file, fail_on, print, print_json, print_yaml};
 use crate::analysis::audit::{
-    Acceptances, AuditQuestion, AuditReport, FindingKind, Gate, Loss, add_fragile, audit,
+    Acceptances, AuditQuestion, AuditReport, Failure, FindingKind, Gate, Loss, add_fragile, audit,
 };
 use crate::analysis::drain::derived::add_budgets_of_operators;
 use crate::analysis::extenders::forget_managed_resources;
@@ -44,7 +44,8 @@ pub(crate) struct AuditArgs {
     /// reason, such as `shop/queue: moves in March`.
     #[arg(long, value_name = "FILE")]
     accept: Option<PathBuf>,
-    /// What makes the exit code 1. Separate several with commas. The default is `risk`.
+    /// What makes the exit code 1. Separate several with commas. The default is
+    /// `risk,down,unread`.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "WHAT")]
     fail_on: Vec<Gate>,
     /// The seed for sampled results.
@@ -80,6 +81,7 @@ pub(crate) struct Audited {
 }
 
 pub(crate) fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode> {
+    let gates = fail_on::gates(&args.fail_on, Gate::DEFAULT, &Gate::None)?;
     let lost = losses(&args.if_lost).context("--if-lost")?;
     let named = args.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
     let accepted: Vec<String> = named.keys().cloned().collect();
@@ -88,7 +90,6 @@ pub(crate) fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<Ex
     let cluster = args.scope.read_for(selection)?;
     let guesses_zones = args.scope.guesses_zones(&cluster.objects.gaps);
     let source = args.scope.dated_source(&cluster.objects);
-    let gates = if args.fail_on.is_empty() { &[Gate::Risk] } else { args.fail_on.as_slice() };
     let mut audited = ask_selected(&args.scope, cluster, selection, named, |question, _| {
         let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
         let mut report = report.context("--if-lost")?;
@@ -118,6 +119,11 @@ pub(crate) fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<Ex
     for name in accepted.iter().filter(|name| shows_all && !is_known(name)) {
         warn(format_args!("--accept: there is no database {name}"));
     }
+    let mut failure = Failure::of_audit(report, gates);
+    // Without --fail-on, the command is also for people with few rights.
+    if lacks_policies && args.fail_on.iter().any(|gate| *gate != Gate::None) {
+        failure.add("a missing right to list policies", "", None);
+    }
     match args.output {
         AuditFormat::Json => print_json(report)?,
         AuditFormat::Yaml => print_yaml(report)?,
@@ -128,27 +134,20 @@ pub(crate) fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<Ex
             print(&page.with_health(&report.health).with_accepted(&report.accepted).render()?)?;
         }
         AuditFormat::Sarif => print_json(&sarif(report, &args.scope.first_source()))?,
-        AuditFormat::Junit if args.fail_on.is_empty() => {
-            print(&junit(report, &[Gate::Risk, Gate::Down])?)?
-        }
-        AuditFormat::Junit => print(&junit(report, &args.fail_on)?)?,
+        AuditFormat::Junit => print(&junit(report, gates)?)?,
         AuditFormat::Text => {
             let overview = Overview {
                 map,
                 report,
                 invocation: &args.scope.invocation(),
                 screen: &screen(),
+                failure: &failure,
                 is_verbose: args.verbose,
             };
-            print(&overview.text(guesses_zones.then_some(gates)))?;
+            print(&overview.text(guesses_zones))?;
         }
     }
-
-    let fails =
-        report.findings.iter().any(|finding| gates.iter().any(|gate| gate.fails(report, finding)));
-    // Without --fail-on, the command is also for people with few rights.
-    let fails = fails || (lacks_policies && !args.fail_on.is_empty());
-    Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+    Ok(fail_on::exit_code(&failure))
 }
 
 /// Without the nodes, nothing can be said about their labels, or about where a member could go.

@@ -100,7 +100,7 @@ pub(crate) fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
                 true => fixes_text(name, &changes, &invocation, &screen()),
                 false => fixes_outline(name, Some(&scope), &changes, &invocation, &screen()),
             };
-            print((text + &zones_text(&folded, false, &screen())).trim_start())?;
+            print((text + &zones_text(&folded, &screen())).trim_start())?;
         }
     }
     let is_rejected = answer.changes.iter().any(|change| change.accepted == Some(false));

@@ -18,6 +18,7 @@ mod demo;
 mod dump;
 #[cfg(feature = "kubernetes")]
 mod extension;
+mod fail_on;
 mod faults;
 mod file_kind;
 mod fix;

@@ -4,20 +4,20 @@ mod add;
 mod lose;
 mod upgrade;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::ensure;
 use serde::Serialize;
 
-use super::audit::ask_about;
+use super::audit::{ask_about, read_accepted};
 use super::cluster::{Cluster, ScopeArgs, require_nodes};
 use super::config_file::{ConfigFile, settings_of};
 use super::selection::{node_name, selector};
 use super::terminal::screen;
-use super::{FOUND, Format, preset_files};
-use crate::analysis::audit::drain;
-use crate::analysis::drain::DrainReport;
+use super::{Format, fail_on, preset_files};
+use crate::analysis::audit::{DrainGate, Failure, drain};
 use crate::analysis::extenders::forget_managed_resources;
 use crate::api::Node;
 use crate::framework::Registry;
@@ -59,9 +59,14 @@ struct DrainArgs {
     #[arg(long, short = 'l', value_name = "SELECTOR", value_parser = selector)]
     #[arg(conflicts_with = "nodes")]
     selector: Option<Selector>,
-    /// What makes the exit code 1. Separate several with commas. By default, nothing does.
+    /// What makes the exit code 1. Separate several with commas. The default is
+    /// `outage,blocked,lost-data`.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "WHAT")]
     fail_on: Vec<DrainGate>,
+    /// A YAML file with the databases whose obstacles are accepted, as in the audit. To accept
+    /// a loss of data, write lost-data:NAMESPACE/NAME.
+    #[arg(long, value_name = "FILE")]
+    accept: Option<PathBuf>,
     #[command(flatten)]
     scope: ScopeArgs,
     /// The configuration of Quorate, with its weights and extenders. By default the shipped one.
@@ -73,17 +78,6 @@ struct DrainArgs {
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
     output: Format,
-}
-
-/// A reason for a drain to fail a job.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-enum DrainGate {
-    /// A database may be down, or lose data in an upgrade. In `drain`, even a restart counts.
-    Stop,
-    /// A drain would not complete, or may not.
-    Blocked,
-    /// Only in `upgrade`: data would be deleted, also if the platform replaces its nodes.
-    LostData,
 }
 
 #[derive(Serialize)]
@@ -128,10 +122,8 @@ fn copy_of(cluster: &mut Cluster) -> Snapshot {
 }
 
 fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
-    ensure!(
-        !args.fail_on.contains(&DrainGate::LostData),
-        "--fail-on lost-data: a drain does not check this. Use what-if upgrade"
-    );
+    let gates = fail_on::gates(&args.fail_on, DrainGate::OF_DRAIN, &DrainGate::None)?;
+    let accepted = args.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
     let mut cluster = args.scope.read_configured(args.config.as_ref())?;
     require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
     let objects = &cluster.objects;
@@ -142,14 +134,14 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let pods = objects.pods.iter().filter(|pod| names.contains(&pod.spec.node_name));
     let copy = (pods.count() > VARIED_PODS_MAX).then(|| copy_of(&mut cluster));
 
-    let report = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
+    let (report, obstacles) = ask_about(&args.scope, cluster, accepted, |question| {
         let quorate = args.scope.profile(args.config.as_ref(), question.view)?;
         Ok(drain(question, Some(&quorate), &nodes, copy)?)
     })?;
-    let text = || drain_text(&report, caveat, args.verbose, &call, &screen());
+    let failure = Failure::of_obstacles(&obstacles, gates);
+    let text = || drain_text(&report, &failure, caveat, args.verbose, &call, &screen());
     args.output.print(&Versioned { schema: DRAIN_SCHEMA, report: &report }, text)?;
-    let fails = args.fail_on.iter().any(|gate| gate.fails(&report));
-    Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+    Ok(fail_on::exit_code(&failure))
 }
 
 fn caveat_of(scope: &ScopeArgs, cluster: &Cluster) -> &'static str {
@@ -179,22 +171,5 @@ impl DrainArgs {
         ensure!(!names.is_empty(), "--selector: no node matches {selector}");
         names.sort();
         Ok(names)
-    }
-}
-
-impl DrainGate {
-    fn fails(self, report: &DrainReport) -> bool {
-        match self {
-            Self::Stop => {
-                let down = [&report.stops, &report.interrupted, &report.already_down];
-                down.iter().any(|names| !names.is_empty()) || !report.may_stop.is_empty()
-            }
-            Self::Blocked => {
-                let mut nodes = report.nodes.iter();
-                nodes.any(|node| !node.blocked.is_empty() || node.is_stuck())
-                    || !report.may_block.is_empty()
-            }
-            Self::LostData => false,
-        }
     }
 }

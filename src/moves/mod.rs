@@ -36,7 +36,7 @@ pub(crate) use self::executor::{Method, is_back};
 pub(crate) use self::procedure::{OURS, Procedure, READY, with_warning};
 pub(crate) use self::rejoin::Rejoin;
 pub(crate) use self::remainder::Remainder;
-pub(crate) use self::roles::{RoleChange, Seated};
+pub(crate) use self::roles::{RoleChange, SWITCHOVER_MAX, Seated};
 pub(crate) use self::search::{Members, Outlook, Search};
 pub use self::steering::Schedulers;
 use crate::api::moves::REBUILD;

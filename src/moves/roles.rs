@@ -18,7 +18,7 @@ use crate::steps::{Action, Brief, Command, Label, Stakes, Step};
 const ORDER_MAX: Duration = Duration::from_secs(60);
 /// How long to wait for a switchover to finish. It takes seconds, but the old primary of PostgreSQL
 /// then has to restart.
-const SWITCHOVER_MAX: Duration = Duration::from_secs(5 * 60);
+pub(crate) const SWITCHOVER_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// A member with its node, and the role that its database has reported for it.
 #[derive(Clone, Debug)]

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::map::{Database, Map};
 use super::stops::Findings;
-use super::{ClusterStanding, DownReason, FailureDomains, GroupStanding, Rating, Serves};
+use super::{ClusterStanding, DownReason, FailureDomains, Gap, GroupStanding, Rating, Serves};
 use crate::groups::Outage;
 use crate::model::Str;
 use crate::snapshot::View;
@@ -57,6 +57,11 @@ pub struct DatabaseHealth {
     pub outage: Outage,
     /// The groups of other databases that this one needs in order to serve.
     pub depends_on: Vec<String>,
+    #[serde(skip)]
+    pub(crate) lacks_primary: bool,
+    /// It lacks members or a primary only because it is being set up, or switches over.
+    #[serde(skip)]
+    is_under_way: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -73,6 +78,8 @@ static WELL: DatabaseHealth = DatabaseHealth {
     unknown: Vec::new(),
     outage: Outage::Stops,
     depends_on: Vec::new(),
+    lacks_primary: false,
+    is_under_way: false,
 };
 
 impl MapHealth {
@@ -121,11 +128,21 @@ impl MapHealth {
         self.down_hosts.clear();
         for health in self.databases.values_mut() {
             health.serves = (health.serves.is_some() || health.unknown.is_empty()).then_some(true);
+            health.lacks_primary = false;
             health.down.clear();
             health.counted_as_lost.clear();
         }
         self.databases.retain(|_, health| *health != WELL);
         self
+    }
+
+    /// Makes a group not known that would be down or at risk, because of a change that will end.
+    pub(crate) fn note_under_way(&mut self, name: String, cause: &str) {
+        let health = self.databases.entry(name).or_insert_with(|| WELL.clone());
+        health.unknown.push(cause.to_owned());
+        health.serves = health.serves.filter(|serves| *serves);
+        health.lacks_primary = false;
+        health.is_under_way = true;
     }
 
     pub(crate) fn database(&self, name: &str) -> &DatabaseHealth {
@@ -143,8 +160,8 @@ impl MapHealth {
         Findings {
             is_stopped: database.is_down && health.serves.is_some(),
             lacks_members: database.is_down,
-            is_at_risk: database.is_at_risk(),
-            is_fragile: database.can_lose == 0 || map.hosts.len() == 1,
+            is_at_risk: database.is_at_risk() && !health.is_under_way,
+            is_fragile: (database.can_lose == 0 || map.hosts.len() == 1) && !health.is_under_way,
             has_unknowns: !health.unknown.is_empty(),
             is_guess: database.rule_is_guess,
         }
@@ -189,6 +206,8 @@ impl DatabaseHealth {
                 .collect(),
             outage: group.definition.terms.outage,
             depends_on: group.dependencies.iter().map(|other| other.key.to_string()).collect(),
+            lacks_primary: group.gaps.contains(&Gap::NoPrimary),
+            is_under_way: false,
         }
     }
 }

@@ -41,7 +41,8 @@ impl<'a> Assumptions<'a> {
     pub(super) fn texts(&self, screen: &Screen) -> [String; 2] {
         let names = all_of(self.by_database.keys(), NAMES_SHOWN_MAX);
         let count = counted(self.by_database.len(), "database");
-        let short = [names, count].map(|it| format!("Quorate assumes settings of {it}."));
+        let ask = if self.can_ask { " Try --ask." } else { "" };
+        let short = [names, count].map(|it| format!("Quorate assumes settings of {it}.{ask}"));
         let short =
             short.into_iter().find(|it| it.len() <= screen.columns && self.first().is_some());
         let same = grouped(&self.by_database, |(_, texts)| *texts).into_iter().map(|same| {
@@ -138,7 +139,7 @@ pub(super) fn down_domains(map: &Map, health: &MapHealth) -> Option<String> {
 
 /// Stands for the findings about zones, if nothing shows that the user has zones. `fails` is
 /// whether one of them fails the command.
-pub(crate) fn zones_text(findings: &[&Finding], fails: bool, screen: &Screen) -> String {
+pub(crate) fn zones_text(findings: &[&Finding], screen: &Screen) -> String {
     if findings.is_empty() {
         return String::new();
     }
@@ -146,9 +147,8 @@ pub(crate) fn zones_text(findings: &[&Finding], fails: bool, screen: &Screen) ->
         BTreeSet::from_iter(findings.iter().flat_map(|it| &it.group).map(|it| database(it)));
     let names = all_of(names, NAMED_MAX);
     let names = if names.is_empty() { names } else { format!(" ({names})") };
-    let code = if fails { " That makes the exit code 1." } else { "" };
     let text = format!(
-        "{} about the example zones{names}.{code} If all your nodes are at one site, add \
+        "{} about the example zones{names}. If all your nodes are at one site, add \
          --example-hosts. If they are in zones, add --example-zones.",
         counted(findings.len(), "finding") + if findings.len() == 1 { " is" } else { " are" },
     );

@@ -6,11 +6,12 @@ use itertools::Itertools;
 
 use super::card::Card;
 use super::entry::Entry;
+use super::failure::failure_text;
 use super::headline::{MissingInput, down_nodes, opening};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::triage::Material;
-use crate::analysis::audit::Severity;
+use crate::analysis::audit::{Failure, Severity};
 use crate::analysis::drain::{DrainReport, DrainStep, DrainedNode, NO_CONTROLLER};
 use crate::analysis::gist::{Effect, Gist};
 use crate::analysis::present::Present;
@@ -24,15 +25,17 @@ const NODES_QUOTED_MAX: usize = 3;
 const ADD_NODE: &str = "add a node like the drained one, in the same zone";
 const UNCORDON: &str = "keep the node, and uncordon it as soon as its maintenance is over";
 
-/// `caveat` ends the text.
+/// `caveat` follows the cards.
 pub(crate) fn drain_text(
     report: &DrainReport,
+    failure: &Failure,
     caveat: &str,
     is_verbose: bool,
     call: &Invocation,
     screen: &Screen,
 ) -> String {
-    let entries = (report.nodes.iter().flat_map(|node| blocks(report, node, call)))
+    let entries = losses(report, call)
+        .chain(report.nodes.iter().flat_map(|node| blocks(report, node, call)))
         .chain(outages(report, call))
         .chain(pending(report, call))
         .chain(waits(report, call))
@@ -44,7 +47,8 @@ pub(crate) fn drain_text(
     let [short, long] = [1, usize::MAX].map(|most| screen.headline(&headline(report, most, call)));
     let steps = steps_text(&report.nodes, call, screen);
     let above = [short.clone(), short, long.clone(), long + &steps].map(|it| it + &preemptions);
-    let below = vec![unknown_budgets_text(&report.unknown_budgets, &report.now, screen) + caveat];
+    let unchecked = unknown_budgets_text(&report.unknown_budgets, &report.now, screen) + caveat;
+    let below = vec![unchecked + &accepted_text(report, screen) + &failure_text(failure, screen)];
     Material { above: above.into(), below, ..Material::of(entries) }.text(is_verbose, call, screen)
 }
 
@@ -68,6 +72,23 @@ pub(super) fn steps_text(nodes: &[DrainedNode], call: &Invocation, screen: &Scre
         }
     }
     text
+}
+
+fn accepted_text(report: &DrainReport, screen: &Screen) -> String {
+    let all = report.accepted.iter().map(|(name, reason)| format!("{name} ({reason})"));
+    let text = format!("Accepted: {}.", all_of(all, NAMED_MAX));
+    if report.accepted.is_empty() { String::new() } else { format!("\n{}", screen.wrap("", &text)) }
+}
+
+fn losses(report: &DrainReport, call: &Invocation) -> impl Iterator<Item = Entry> {
+    report.loses_data.iter().map(|(group, cause)| {
+        let name = report.now.names.short(group);
+        let facts = Card::new("Data loss", Tone::Danger, format!("{name} would lose data"));
+        let gist = Gist::of_database(Effect::LosesData, database(group));
+        let step = Step::manual("before the drain, move the data to a PersistentVolumeClaim");
+        Entry::new(Severity::Critical, gist, name, facts.say(Label::Cause, cause))
+            .fixed_by(step, call)
+    })
 }
 
 fn blocks(report: &DrainReport, node: &DrainedNode, call: &Invocation) -> Vec<Entry> {
@@ -304,9 +325,11 @@ fn databases(report: &DrainReport, other: &str, most: usize) -> Vec<String> {
     if doubts.len() > most {
         others.extend(doubts.drain(..).map(|(name, _)| name.clone()));
     }
+    let lost: BTreeSet<String> = report.loses_data.keys().cloned().collect();
     let outcomes = [
+        (lost.clone(), "would lose data"),
         (&report.stops - down, "would stop"),
-        (&report.interrupted - down, "would be down until the evicted pods run again"),
+        (&(&report.interrupted - down) - &lost, "would be down until the evicted pods run again"),
         (BTreeSet::from_iter(others), "may stop"),
     ];
     let outcomes = outcomes.iter().filter(|(all, _)| !all.is_empty());

@@ -1,9 +1,9 @@
 //! The first line of a report: how many databases a single failure would stop.
 //!
 //! That count alone could mislead, because it is also 0 if the databases are down already or too
-//! little is known. So the headline names those that are down, then those at risk, then the unknown
-//! ones. It says that none would stop only if no working database is at risk or unknown, and adds a
-//! condition if a quorum rule was guessed.
+//! little is known. So the headline names those that are down or have no primary, then those at
+//! risk, then the unknown ones. It says that none would stop only if no working database is at risk
+//! or unknown, and adds a condition if a quorum rule was guessed.
 
 use std::collections::BTreeSet;
 
@@ -30,9 +30,16 @@ pub(crate) struct MissingInput<'a> {
 /// For example `2 of 6 databases would stop if a single host or rack failed.`
 pub fn headline(map: &Map, health: &MapHealth) -> String {
     let verdict = Verdict::of(map, health);
-    let [down, at_risk, fragile, unknown, guessed] =
-        [Rating::Down, Rating::AtRisk, Rating::Fragile, Rating::Unknown, Rating::Guessed]
-            .map(|rating| verdict.rated(&[rating]).len());
+    let down = BTreeSet::from_iter(verdict.rated(&[Rating::Down]));
+    let leaderless = map.databases.iter().filter(|it| health.database(&it.name).lacks_primary);
+    let leaderless =
+        &BTreeSet::from_iter(leaderless.map(|it| database(&it.name).to_owned())) - &down;
+    let down = down.len();
+    let without_primary = leaderless.len();
+    let [at_risk, fragile, unknown, guessed] =
+        [Rating::AtRisk, Rating::Fragile, Rating::Unknown, Rating::Guessed].map(|rating| {
+            verdict.rated(&[rating]).iter().filter(|name| !leaderless.contains(*name)).count()
+        });
 
     let within = within(map.namespace.as_deref());
     let all = verdict.databases();
@@ -53,6 +60,11 @@ pub fn headline(map: &Map, health: &MapHealth) -> String {
         let are = if down == 1 { "is" } else { "are" };
         sentences.push(format!("{} {are} down.", some(down)));
     }
+    if without_primary > 0 {
+        let has = if without_primary == 1 { "has" } else { "have" };
+        sentences.push(format!("{} {has} no working primary.", some(without_primary)));
+    }
+    let down = down + without_primary;
     let is_fixed = |it: &Database| health.database(&it.name).outage == Outage::ReadOnly;
     let mut parts = map.databases.iter().filter(|it| health.rating(map, it) == Rating::Fragile);
     let lack = if parts.any(is_fixed) { "a single point of failure" } else { "no redundancy" };

@@ -12,6 +12,7 @@ mod contrast;
 mod decision;
 mod drain;
 mod entry;
+mod failure;
 mod figures;
 mod fix;
 mod grid;

@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::attention::excerpts;
 use super::caveats::{Assumptions, domain_lines, gap_lines, zones_text};
 use super::entry::Entry;
+use super::failure::failure_text;
 use super::grid::grid;
 use super::headline::{headline, names};
 use super::invocation::Invocation;
 use super::loss::loss_text;
 use super::screen::Screen;
 use super::triage::{LINES_MAX, Material};
-use crate::analysis::audit::{AuditReport, Finding, FindingKind, Gate, Severity, Unknown};
+use crate::analysis::audit::{AuditReport, Failure, Finding, FindingKind, Severity, Unknown};
 use crate::analysis::gist::Effect;
 use crate::analysis::words::NAMED_MAX;
 use crate::model::{all_of, counted};
@@ -25,18 +26,18 @@ pub struct Overview<'a> {
     pub report: &'a AuditReport,
     pub invocation: &'a Invocation,
     pub screen: &'a Screen,
+    pub failure: &'a Failure,
     /// Show everything.
     pub is_verbose: bool,
 }
 
 impl Overview<'_> {
-    /// If `zones` is given, one paragraph stands for the findings about example zones. These gates
-    /// decide about the exit code.
-    pub fn text(&self, zones: Option<&[Gate]>) -> String {
+    /// With `folds_zones`, one paragraph stands for the findings about example zones.
+    pub fn text(&self, folds_zones: bool) -> String {
         let Self { map, report, screen, is_verbose, .. } = *self;
         let call = &self.invocation.with_nodes(map.hosts.iter().map(|host| &host.name));
         let is_shown = |finding: &&Finding| {
-            is_verbose || (matters(finding) && !(zones.is_some() && finding.is_of_example_zones))
+            is_verbose || (matters(finding) && !(folds_zones && finding.is_of_example_zones))
         };
         let entries = entries(report.findings.iter().filter(is_shown), map, call);
 
@@ -54,15 +55,13 @@ impl Overview<'_> {
             }
         });
 
-        let zones = zones.map_or_else(String::new, |gates| {
-            let folded = Vec::from_iter(report.findings.iter().filter(|it| it.is_of_example_zones));
-            let fails = folded.iter().any(|it| gates.iter().any(|gate| gate.fails(report, it)));
-            zones_text(&folded, fails, screen)
-        });
+        let folded = report.findings.iter().filter(|it| folds_zones && it.is_of_example_zones);
+        let zones = zones_text(&Vec::from_iter(folded), screen);
+        let failure = failure_text(self.failure, screen);
         let figures = if is_verbose { self.figures() } else { String::new() };
         let [assumptions, accepted] = [self.assumptions(call), self.accepted()];
         let below = [(0, 0), (0, 1), (1, 1)].map(|(assumed, reasons)| {
-            format!("{zones}{}{}{figures}", assumptions[assumed], accepted[reasons])
+            format!("{zones}{}{}{figures}{failure}", assumptions[assumed], accepted[reasons])
         });
         let mut below = below.to_vec();
         below.dedup();

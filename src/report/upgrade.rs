@@ -7,20 +7,22 @@ use super::drain::{
     doubts, steps_text, unknown_budgets_text, unknown_returns, unknown_stops, unless,
 };
 use super::entry::Entry;
+use super::failure::failure_text;
 use super::headline::{MissingInput, down_nodes, opening};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::triage::{LINES_MAX, Material};
-use crate::analysis::audit::Severity;
 use crate::analysis::audit::upgrade::{Ending, Kind, Obstacle, UpgradeReport};
+use crate::analysis::audit::{Failure, Severity};
 use crate::analysis::gist::{Effect, Gist};
 use crate::analysis::words::{NAMED_MAX, database};
 use crate::model::{Str, all_of, counted};
 use crate::steps::Label;
 
-/// `hint` says how to fail on a loss of data, or how to accept it. `caveat` ends the text.
+/// `hint` says how to fail on a loss of data. `caveat` follows the notes.
 pub(crate) fn upgrade_text(
     report: &UpgradeReport,
+    failure: &Failure,
     [hint, caveat]: [&str; 2],
     is_verbose: bool,
     call: &Invocation,
@@ -70,12 +72,13 @@ pub(crate) fn upgrade_text(
         let entries = obstacles(second, &first.obstacles, is_verbose, call);
         others = Material::of(entries).excerpts(&[LINES_MAX / 4, LINES_MAX / 2], call, screen);
     }
-    let gates = "To get exit code 1 if the replacement hangs, use --replace --fail-on blocked.";
+    let gates = "To get exit code 1 if the replacement hangs, add --replace.";
     let gates = if first.replace == report.replace { "" } else { gates };
     let last = "The forecast assumes that pods recover, and that nobody forces a drain.";
     let notes = [gates, hint, last].into_iter().filter(|note| !note.is_empty());
     let notes = String::from_iter(notes.map(|note| screen.wrap("", note)));
-    let below = others.iter().map(|cards| format!("{text}{cards}\n{notes}{caveat}")).collect();
+    let notes = notes + caveat + &failure_text(failure, screen);
+    let below = others.iter().map(|cards| format!("{text}{cards}\n{notes}")).collect();
     Material { above: vec![above], below, ..Material::of(entries) }.text(is_verbose, call, screen)
 }
 
@@ -109,7 +112,7 @@ fn obstacles(
     let is_effect = |it: &Obstacle| {
         let mut losses = report.obstacles.iter().filter(|other| other.kind == Kind::LosesData);
         it.kind == Kind::Blocks
-            && losses.any(|loss| loss.database == it.database && acceptance(loss).is_none())
+            && losses.any(|loss| loss.database == it.database && loss.acceptance().is_none())
     };
     let is_new = |it: &&Obstacle| {
         !it.is_unjudged
@@ -119,14 +122,6 @@ fn obstacles(
     let mut obstacles: Vec<_> = report.obstacles.iter().filter(is_new).collect();
     obstacles.sort_by_key(|it| (it.kind, &it.database));
     obstacles.iter().map(|it| entry(it, report, is_verbose, call)).collect()
-}
-
-/// Whoever has accepted a placement has not accepted the loss of its data.
-fn acceptance(obstacle: &Obstacle) -> Option<&Str> {
-    match obstacle.kind {
-        Kind::LosesData => obstacle.loss_accepted.as_ref(),
-        _ => obstacle.accepted.as_ref(),
-    }
 }
 
 /// The databases about which nothing worse is said than that a fact is missing.
@@ -179,7 +174,7 @@ fn effects(report: &UpgradeReport, other: &str) -> String {
     if sentences.is_empty() {
         sentences.push(format!("No {other}database would stop."));
     }
-    if !report.obstacles.is_empty() && report.obstacles.iter().all(|it| acceptance(it).is_some()) {
+    if !report.obstacles.is_empty() && report.obstacles.iter().all(|it| it.acceptance().is_some()) {
         sentences.push("All obstacles are accepted.".to_owned());
     }
     if report.orders_limited {
@@ -216,7 +211,7 @@ fn entry(
     let before = before.map(|it| all_of(it, if is_verbose { usize::MAX } else { NAMED_MAX }));
     let before = before.map(|nodes| format!("this happens after the drain of {nodes}"));
     let is_sure = *kind <= Kind::Blocks;
-    let accepted = acceptance(obstacle);
+    let accepted = obstacle.acceptance();
     let level = if accepted.is_some() { "Accepted" } else { level };
     let impact = if hangs { "the pod stays down, which blocks the next drain" } else { "" };
     let facts = Card::new(level, if is_sure { Tone::Danger } else { Tone::Warning }, title)

@@ -11,6 +11,7 @@ mod installation;
 mod peers;
 mod relations;
 mod replica_sets;
+mod set_up;
 mod sets;
 mod sizes;
 #[cfg(test)]
@@ -34,6 +35,7 @@ pub(crate) use self::growth::CREATED_TOGETHER;
 use self::peers::Peers;
 pub(crate) use self::peers::SHARING_MAX;
 use self::replica_sets::ReplicaSet;
+pub(crate) use self::set_up::SetUp;
 use self::sets::{NodeNeeds, Set};
 pub(crate) use self::sets::{Replica, replicas};
 pub(crate) use self::sizes::MemberSize;

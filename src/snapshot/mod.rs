@@ -63,7 +63,9 @@ pub(crate) use apply::{Applied, Replaced};
 pub(crate) use budgets::{Budget, Budgets};
 pub(crate) use columns::{Columns, ResourceId};
 pub(crate) use extenders::{ExtenderAnswer, Extenders};
-pub(crate) use groups::{AbsentMembers, CREATED_TOGETHER, Group, Groups, Member, SizeSource};
+pub(crate) use groups::{
+    AbsentMembers, CREATED_TOGETHER, Group, Groups, Member, SetUp, SizeSource,
+};
 pub(crate) use identity::Identity;
 pub(crate) use matches::{NodeCounts, PodCount, PodQuery};
 pub(crate) use mobility::{Mobility, replicates};

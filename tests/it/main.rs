@@ -56,6 +56,7 @@ mod encodings;
 mod end_to_end;
 #[cfg(feature = "kubernetes")]
 mod evictions;
+mod exit_codes;
 #[cfg(feature = "kubernetes")]
 mod extension;
 mod faults;

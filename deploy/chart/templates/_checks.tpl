@@ -85,7 +85,7 @@ the name of a value, its default, whether it has an effect, and what it needs fo
   (list "audit.podLabels" dict $v.audit.enabled "audit.enabled")
   (list "audit.podAnnotations" dict $v.audit.enabled "audit.enabled")
   (list "forecast.schedule" "*/15 * * * *" ($v.forecast).enabled "forecast.enabled")
-  (list "forecast.failOn" (list "stop" "blocked" "lost-data") ($v.forecast).enabled "forecast.enabled")
+  (list "forecast.failOn" list ($v.forecast).enabled "forecast.enabled")
   (list "forecast.accept" "" ($v.forecast).enabled "forecast.enabled")
   (list "forecast.extraArgs" list ($v.forecast).enabled "forecast.enabled")
   (list "forecast.resources" $auditResources ($v.forecast).enabled "forecast.enabled")

@@ -7,8 +7,11 @@
 {{- end }}
 {{- if (.Values.forecast).enabled }}
 {{- /* A value that is set to null keeps its default. */}}
-{{- $values := merge (dict) .Values.forecast (dict "schedule" "*/15 * * * *" "failOn" (list "stop" "blocked" "lost-data")) }}
-{{- $args := list "what-if" "upgrade" "--allow-reboot" (printf "--fail-on=%s" (join "," $values.failOn)) }}
+{{- $values := merge (dict) .Values.forecast (dict "schedule" "*/15 * * * *") }}
+{{- $args := list "what-if" "upgrade" "--allow-reboot" }}
+{{- with $values.failOn }}
+{{- $args = append $args (printf "--fail-on=%s" (join "," .)) }}
+{{- end }}
 {{- with $values.accept }}
 {{- $args = append $args "--accept=/etc/quorate-accepted/accepted.yaml" }}
 {{- $folders = append $folders "accepted" }}

@@ -6,7 +6,7 @@ use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::gist::{Effect, Gist};
 use crate::api::{PodSpec, Volume};
-use crate::groups::Applies;
+use crate::groups::{Applies, Engine};
 use crate::model::Str;
 use crate::placement::GroupStanding;
 
@@ -44,4 +44,11 @@ pub(super) fn finding(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> Opt
             .because("their data is in an emptyDir, which an eviction deletes");
         Finding { remedy: remedy.into(), ..finding.saying(&title, &cause, "") }.in_short(gist)
     })
+}
+
+/// Whether such a finding means that data is lost for good. In a larger database, the other members
+/// restore it, and an engine that is unknown or often a cache may not need it.
+pub(super) fn is_loss(group: &GroupStanding<'_>) -> bool {
+    let engine = group.definition.terms.engine.and_then(Engine::named);
+    group.size == 1 && engine.is_some_and(|engine| !engine.is_often_cache)
 }

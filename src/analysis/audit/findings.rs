@@ -1,12 +1,13 @@
 //! Collects the findings of an audit, each with its remedy, and sorts them by severity.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::kinds::FindingKind;
 use super::pinned::pinned;
 use super::remedies::Remedies;
 use super::report::{Finding, PrimariesReport, Remedy, Severity};
 use super::separation::Separation;
+use super::under_way::UnderWay;
 use super::{
     AuditQuestion, dependencies, empty_dirs, guarantees, incomplete, outages, returning,
     shortfalls, spot, words,
@@ -21,8 +22,8 @@ use crate::model::{PodKey, Str, any_of};
 use crate::moves::with_warning;
 use crate::placement::map::DECLARED;
 use crate::placement::{
-    DomainMembers, FailureDomains, Gap, GroupStanding, HOST, LevelDomains, LevelStanding, REGION,
-    State, Stop, Stops, Topology,
+    DomainMembers, FailureDomains, Gap, GroupStanding, HOST, LevelDomains, LevelStanding,
+    MapHealth, REGION, State, Stop, Stops, Topology,
 };
 use crate::snapshot::{NodeSet, View};
 use crate::steps::{Command, Step};
@@ -45,6 +46,8 @@ pub(super) struct Findings<'a> {
     pub(super) focus: Option<String>,
     /// The databases that are down.
     stopped: BTreeSet<String>,
+    /// By group, the changes that explain its lack of members or of a primary.
+    under_way: BTreeMap<String, UnderWay>,
     view: &'a View<'a>,
     domains: &'a FailureDomains,
     found: Vec<Finding>,
@@ -68,6 +71,7 @@ impl<'a> Findings<'a> {
             separations: 0,
             focus: None,
             stopped: BTreeSet::new(),
+            under_way: BTreeMap::new(),
             view,
             domains,
             found: Vec::new(),
@@ -116,18 +120,26 @@ impl<'a> Findings<'a> {
             let placement = placement.as_ref().unwrap_or(group);
 
             let is_stopped = self.stopped.contains(&group.key.database());
-            self.found.extend(outages::finding(&self.replay, group, placement, is_stopped));
+            let stops = Stops::of(group, self.domains);
+            let under_way = UnderWay::of(self.view, &stops, group);
+            if let Some(change) = under_way {
+                self.found.push(change.finding(self.view, group));
+                self.under_way.insert(group.key.to_string(), change);
+            } else {
+                self.found.extend(outages::finding(&self.replay, group, placement, is_stopped));
+                self.found.extend(shortfalls::too_few_hosts(group, &self.remedies));
+                let of_needed = |needed| dependencies::finding(self.view, group, &stops, needed);
+                self.found.extend(group.dependencies.iter().filter_map(of_needed));
+            }
             // All parts of a database have its shortfall, which is one finding.
-            let gaps = group.gaps.iter().filter(|gap| {
-                !matches!(gap, Gap::Shortfall(_)) || short.insert((group.key.database(), *gap))
+            let gaps = group.gaps.iter().filter(|gap| match gap {
+                Gap::Shortfall(_) => short.insert((group.key.database(), *gap)),
+                Gap::NoPrimary => under_way.is_none(),
+                _ => true,
             });
             self.found.extend(gaps.map(|gap| incomplete::of_group(self.view, group, gap)));
-            self.found.extend(shortfalls::too_few_hosts(group, &self.remedies));
             self.found.extend(shortfalls::only_host(group, &self.remedies));
             self.found.extend(shortfalls::untolerant(group, &self.remedies));
-            let stops = Stops::of(group, self.domains);
-            let of_needed = |needed| dependencies::finding(self.view, group, &stops, needed);
-            self.found.extend(group.dependencies.iter().filter_map(of_needed));
             self.found.extend(spot::finding(self.view, group));
             self.found.extend(empty_dirs::finding(group, &self.remedies));
             if group.is_tolerant() {
@@ -139,6 +151,14 @@ impl<'a> Findings<'a> {
                 self.add_declared(group, &crowded);
                 self.found.extend(returning::finding(self.view, self.domains, group));
             }
+        }
+    }
+
+    /// Makes the verdict say the same as the findings about changes under way.
+    pub(super) fn note_under_way(&self, health: &mut MapHealth, unknown: &mut BTreeSet<String>) {
+        for (group, change) in &self.under_way {
+            health.note_under_way(group.clone(), change.cause());
+            unknown.insert(words::database(group).to_owned());
         }
     }
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::AuditQuestion;
 use super::kinds::{FindingKind, Gate};
 use super::remedies::Remedies;
 use super::report::{AuditReport, Finding, Severity};
+use super::{AuditQuestion, Failure};
 use crate::analysis::gist::{Effect, Gist};
 use crate::analysis::words;
 use crate::analysis::words::Names;
@@ -13,6 +13,22 @@ use crate::placement::map::Map;
 use crate::placement::{ClusterStanding, FailureDomains};
 
 impl Gate {
+    /// What fails without `--fail-on`: the exit code, JUnit, and the Job of the chart.
+    pub const DEFAULT: &[Self] = &[Self::Risk, Self::Down, Self::Unread];
+
+    fn noun(self) -> &'static str {
+        match self {
+            Self::Risk => "a risk",
+            Self::Placement => "an unsafe placement",
+            Self::Fragile => "a lack of redundancy",
+            Self::Down => "an outage",
+            Self::Unread => "an input of which nothing was judged",
+            Self::Unknown => "what is not known",
+            Self::NotGuaranteed => "rules that allow an unsafe placement",
+            Self::None => "nothing",
+        }
+    }
+
     pub(crate) fn fails(self, report: &AuditReport, finding: &Finding) -> bool {
         if finding.kind.gates().contains(&self) {
             return true;
@@ -25,6 +41,20 @@ impl Gate {
             }
             _ => false,
         }
+    }
+}
+
+impl Failure {
+    pub fn of_audit(report: &AuditReport, gates: &[Gate]) -> Self {
+        let mut failure = Self::default();
+        for finding in &report.findings {
+            let Some(gate) = gates.iter().find(|gate| gate.fails(report, finding)) else {
+                continue;
+            };
+            let noun = if finding.kind.is_of_policy() { "an ignored policy" } else { gate.noun() };
+            failure.add(noun, "", finding.group.as_deref().map(words::database));
+        }
+        failure
     }
 }
 

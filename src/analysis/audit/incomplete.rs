@@ -144,6 +144,19 @@ pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
     (!kinds.is_empty()).then(|| of_input(Severity::Low, words, Vec::new()))
 }
 
+/// Returns a finding for an input without databases, if a part that was not read may have some.
+pub(super) fn of_unread_input(view: &View<'_>, groups: &[GroupStanding<'_>]) -> Option<Finding> {
+    let gaps = &view.snapshot().gaps;
+    let is_whole =
+        !gaps.has_unread_workloads() && gaps.namespaces.is_empty() && gaps.unparsed.is_empty();
+    if is_whole || !groups.is_empty() {
+        return None;
+    }
+    let cause = "the part of the input that was not read may have databases";
+    let words = ["the input", "no database was judged", cause, "audit the running cluster"];
+    Some(Finding { kind: FindingKind::NothingJudged, ..of_input(Severity::Low, words, Vec::new()) })
+}
+
 /// Returns a finding if the work limit has left `skipped` nodes without a full check for blocked
 /// drains.
 pub(super) fn of_drains(skipped: usize) -> Option<Finding> {

@@ -14,12 +14,16 @@ pub enum Gate {
     Placement,
     /// A database has no redundancy, for example because it has only one, or a fixed primary.
     Fragile,
-    /// A database is down now.
+    /// A database is down now, or has no working primary.
     Down,
+    /// No database was found, and a part of the input was not read.
+    Unread,
     /// A node, a label, a custom resource or a permission is missing to judge a database.
     Unknown,
     /// The rules in --manifests allow a placement that a single failure stops.
     NotGuaranteed,
+    /// Nothing: the exit code is 0 for each answer.
+    None,
 }
 
 /// Defines [`FindingKind`] from rows of a name, the gates that it fails, and a title.
@@ -68,9 +72,9 @@ kinds! {
     DrainBlocked, [], "A node cannot be drained";
     NoBudget, [], "Databases have no PodDisruptionBudget";
     // A policy that Quorate does not apply may be stricter than all that the audit has checked.
-    UnreadablePolicy, [Risk, Placement, Fragile, Down, Unknown, NotGuaranteed],
+    UnreadablePolicy, [Risk, Placement, Fragile, Down, Unread, Unknown, NotGuaranteed],
         "A placement policy cannot be read";
-    InvalidPolicy, [Risk, Placement, Fragile, Down, Unknown, NotGuaranteed],
+    InvalidPolicy, [Risk, Placement, Fragile, Down, Unread, Unknown, NotGuaranteed],
         "A placement policy is invalid, and is ignored";
     Policy, [], "A placement policy does not work as written";
     PrimariesPileUp, [], "One host has many primaries";
@@ -79,9 +83,11 @@ kinds! {
     UnknownLevel, [], "Some nodes lack the label of a level";
     LevelNotChecked, [], "No node has the label of a level";
     MembersDown, [], "Members of a database are down";
-    NoPrimary, [Unknown], "A database has no working primary";
+    NoPrimary, [Down, Unknown], "A database has no working primary";
     NoOperator, [Unknown], "The operator that makes failovers is down";
     Incomplete, [Unknown], "Not everything is known";
+    NothingJudged, [Unread, Unknown], "No database was found, and not all of the input was read";
+    UnderWay, [Unknown], "A database is being set up or switched off, or switches its primary";
     UncertainStop, [Unknown], "One failure domain might stop a database";
     BudgetMayBlock, [Unknown], "It is not known whether a PodDisruptionBudget blocks a drain";
     DependencyDown, [], "A database depends on one that is down";
@@ -102,6 +108,6 @@ impl FindingKind {
 
     /// Whether it says that something is not known.
     pub(crate) fn is_doubt(self) -> bool {
-        self.gates() == [Gate::Unknown]
+        self.gates().contains(&Gate::Unknown) && !self.is_of_policy()
     }
 }

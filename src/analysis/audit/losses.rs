@@ -321,3 +321,19 @@ pub(super) fn declared(
     let left_out = all - pairs.len();
     (alone.collect(), pairs, left_out)
 }
+
+/// Returns the nodes with these names, each once. Fails if a name is not that of a node in the
+/// cluster.
+pub(super) fn nodes_named(view: &View<'_>, names: &[Str]) -> Result<Vec<NodeIndex>, LossError> {
+    let mut nodes: Vec<NodeIndex> = Vec::new();
+    for name in names {
+        let node = view.nodes().find_present(name).ok_or_else(|| LossError::Unknown {
+            loss: format!("node {name}"),
+            expected: "the name of a node in this cluster".to_owned(),
+        })?;
+        if !nodes.contains(&node) {
+            nodes.push(node);
+        }
+    }
+    Ok(nodes)
+}

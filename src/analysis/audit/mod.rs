@@ -6,8 +6,10 @@ mod basis;
 mod blocked_nodes;
 mod charts;
 mod dependencies;
+mod drain_gates;
 mod empty_dirs;
 mod evictions;
+mod failure;
 mod field_change;
 mod findings;
 mod gates;
@@ -40,6 +42,7 @@ mod spot;
 mod templates;
 #[cfg(test)]
 mod tests;
+mod under_way;
 mod unknown;
 pub(crate) mod upgrade;
 mod what_if;
@@ -49,11 +52,13 @@ use std::collections::BTreeSet;
 pub use accepted::Acceptances;
 pub(crate) use autoscaled::unprepared_for_autoscaler;
 pub(crate) use charts::is_of_helm;
+pub(crate) use drain_gates::DrainGate;
+pub use failure::Failure;
+pub(crate) use failure::Reason;
 pub(crate) use field_change::{FieldChange, Operation};
 pub(crate) use gates::add_fragile;
 pub(crate) use incomplete::without_primary;
-pub use kinds::FindingKind;
-pub(crate) use kinds::Gate;
+pub use kinds::{FindingKind, Gate};
 pub use losses::Loss;
 pub(crate) use losses::{LossError, if_lost, lost_hosts};
 pub(crate) use new_volumes::helpful_volume;
@@ -130,6 +135,10 @@ pub(crate) fn audit_for(
     let mut findings = Findings::new(question, &domains);
     findings.focus = focus.map(str::to_owned);
     findings.add_all(groups);
+    incomplete::of_unread_input(view, groups).into_iter().for_each(|one| findings.add(one));
+    let mut health = MapHealth::of(view, groups);
+    let mut unknown_databases = unknown_databases(view, &domains, groups);
+    findings.note_under_way(&mut health, &mut unknown_databases);
     let mut reports = Vec::new();
     for group in groups {
         let spread = guarantees::spread(view, &domains, findings.remedies(), group);
@@ -163,7 +172,6 @@ pub(crate) fn audit_for(
     if view.snapshot().selected.is_some() {
         keep_selected(&mut findings, &reports);
     }
-    let health = MapHealth::of(view, groups);
     put_outages_first(&mut findings, &health);
     let accepted = question.accepted.take(view.snapshot(), groups, &mut findings);
     Ok(AuditReport {
@@ -181,7 +189,7 @@ pub(crate) fn audit_for(
         risk: standing.totals.risk(view, question.seed),
         primaries,
         unknown: Unknown::of(view, question.namespace),
-        unknown_databases: unknown_databases(view, &domains, groups),
+        unknown_databases,
         missing_namespaces: view.snapshot().gaps.namespaces.clone(),
         if_lost,
         health,

@@ -1,25 +1,29 @@
 //! Answers `what-if drain`: simulates the drain of given nodes, with the same input as an audit.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::losses::LossError;
+use super::losses::{LossError, nodes_named};
 use super::remedies::Remedies;
-use super::{AuditQuestion, blocked_nodes};
+use super::upgrade::{Kind, LONGHORN, Obstacle, UNLISTED_BUDGETS};
+use super::{AuditQuestion, blocked_nodes, empty_dirs};
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::derived::unknown_budgets;
-use crate::analysis::drain::{Dependents, DrainReport, Drains, longhorn, runs_guard};
+use crate::analysis::drain::{
+    Blocker, Dependents, DrainReport, Drains, is_evicted, longhorn, runs_guard,
+};
 use crate::analysis::present::Present;
 use crate::analysis::replay::Replay;
 use crate::analysis::verdict::{LEFT_OUT, unknown_databases};
 use crate::analysis::words::NAMED_MAX;
 use crate::framework::Framework;
 use crate::model::{Str, all_of};
-use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
+use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, TopologyMemo};
 use crate::plugins::reaching_claims_of;
 use crate::safety::has_host_path;
-use crate::snapshot::{NodeIndex, Snapshot, View};
+use crate::snapshot::{Member, NodeIndex, NodeSet, Snapshot, View};
 
-/// Simulates the drain of these nodes. Fails if a name is not that of a node in the cluster.
+/// Simulates the drain of these nodes, and also returns its obstacles for the gates. Fails if a
+/// name is not that of a node in the cluster.
 ///
 /// `quorate` replaces Quorate's default profile. `copy` is a second snapshot of the cluster, which
 /// speeds up a drain of many nodes. With it, only one order of evictions is simulated.
@@ -28,7 +32,7 @@ pub(crate) fn drain(
     quorate: Option<&Framework>,
     names: &[Str],
     copy: Option<Snapshot>,
-) -> Result<DrainReport, LossError> {
+) -> Result<(DrainReport, Vec<Obstacle>), LossError> {
     let view = question.view;
     let nodes = nodes_named(view, names)?;
     let domains = FailureDomains::of(view, question.topology);
@@ -62,34 +66,70 @@ pub(crate) fn drain(
     report.may_stop.extend(report.unjudged.iter().map(|name| (name.clone(), LEFT_OUT.to_owned())));
     let changed = all_of(report.now.changed_budgets.iter().map(|it| &it.key), NAMED_MAX);
     if !changed.is_empty() {
-        report
-            .may_block
-            .push(format!("Other files may change what PodDisruptionBudget {changed} allows"));
+        let text = format!("Other files may change what PodDisruptionBudget {changed} allows");
+        let budgets = report.now.changed_budgets.iter();
+        let blockers = budgets
+            .map(|it| Blocker { group: it.groups.first().cloned(), ..Blocker::named(&it.key) });
+        report.add_possible_block(text, Vec::from_iter(blockers));
     }
     if question.budgets.is_none() {
-        report.may_block.push("The PodDisruptionBudgets could not be listed".to_owned());
+        let text = "The PodDisruptionBudgets could not be listed".to_owned();
+        report.add_possible_block(text, [Blocker::named(UNLISTED_BUDGETS)]);
     }
     let mut pods = nodes.iter().flat_map(|node| view.pods_on(*node));
-    if pods.any(|pod| longhorn::is_instance_manager(pod)) {
-        report.may_block.extend(drains.copies.warning(nodes.len()));
+    if pods.any(|pod| longhorn::is_instance_manager(pod))
+        && let Some(text) = drains.copies.warning(nodes.len())
+    {
+        report.add_possible_block(text, [Blocker::named(LONGHORN)]);
     }
-    Ok(report)
+    report.loses_data = losses(&standing.groups, &nodes, &report, &remedies);
+
+    let by_name: BTreeMap<_, _> =
+        standing.groups.iter().map(|it| (it.key.to_string(), it)).collect();
+    let mut obstacles = obstacles(&report);
+    for obstacle in &mut obstacles {
+        let group = obstacle.database.as_ref().and_then(|name| by_name.get(name));
+        obstacle.note_acceptance(question.accepted, view.snapshot(), group.copied());
+        let reason = obstacle.acceptance().cloned();
+        report.accepted.extend(reason.map(|reason| (obstacle.name().to_owned(), reason)));
+    }
+    Ok((report, obstacles))
 }
 
-/// Returns the nodes with these names, each once. Fails if a name is not that of a node in the
-/// cluster.
-pub(super) fn nodes_named(view: &View<'_>, names: &[Str]) -> Result<Vec<NodeIndex>, LossError> {
-    let mut nodes: Vec<NodeIndex> = Vec::new();
-    for name in names {
-        let node = view.nodes().find_present(name).ok_or_else(|| LossError::Unknown {
-            loss: format!("node {name}"),
-            expected: "the name of a node in this cluster".to_owned(),
-        })?;
-        if !nodes.contains(&node) {
-            nodes.push(node);
-        }
-    }
-    Ok(nodes)
+/// The databases whose data the drain deletes, each with the cause.
+fn losses(
+    groups: &[GroupStanding<'_>],
+    nodes: &[NodeIndex],
+    report: &DrainReport,
+    remedies: &Remedies<'_>,
+) -> BTreeMap<String, String> {
+    let nodes = NodeSet::from_iter(nodes.iter().copied());
+    let leaves = |member: &Member| {
+        let name = member.pod.key.to_string();
+        (nodes.contains(member.node) && is_evicted(&member.pod))
+            || report.preempted.contains(&name)
+            || report.may_be_preempted.contains(&name)
+    };
+    let hit = groups.iter().filter(|it| empty_dirs::is_loss(it) && it.pods.voters().any(leaves));
+    hit.filter_map(|it| Some((it.key.to_string(), empty_dirs::finding(it, remedies)?.cause)))
+        .collect()
+}
+
+/// The results of a drain in the terms of an upgrade, so that both have the same gates.
+fn obstacles(report: &DrainReport) -> Vec<Obstacle> {
+    let milder =
+        report.interrupted.iter().chain(&report.already_down).chain(report.may_stop.keys());
+    let harms = (report.loses_data.keys().map(|group| (Kind::LosesData, group)))
+        .chain(report.stops.iter().map(|group| (Kind::Stops, group)))
+        .chain(milder.filter(|it| !report.stops.contains(*it)).map(|it| (Kind::MayStop, it)));
+    let blocks = report.blockers.iter().map(|it| Obstacle {
+        database: it.group.clone(),
+        is_of_longhorn: it.is_of_longhorn,
+        object: it.object.clone(),
+        kind: if it.is_doubt { Kind::MayBlock } else { Kind::Blocks },
+        ..Obstacle::default()
+    });
+    harms.map(|(kind, group)| Obstacle::new(kind, group.clone(), "", "")).chain(blocks).collect()
 }
 
 /// Notes the pending pods that their data keeps from other nodes.

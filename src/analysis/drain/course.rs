@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use super::report::{Drain, DrainReport, DrainStep, DrainedNode, MemberWait};
+use super::report::{Blocker, Drain, DrainReport, DrainStep, DrainedNode, MemberWait};
 use super::stops::Absences;
 use super::{Drains, longhorn};
 use crate::analysis::controllers::{DrainProgress, NoSwitchover, Release};
@@ -172,6 +172,8 @@ impl<'c, 'a> Course<'c, 'a> {
             view.pods_on(node).filter(|pod| is_evicted(pod)).cloned().collect();
         left.sort_by(|left, right| left.key.cmp(&right.key));
         let unmanaged = without_controller(&info.name, &left);
+        let bare = left.iter().filter(|pod| pod.template.owner.is_none());
+        self.report.blockers.extend(bare.map(|pod| Blocker::named(&pod.key)));
         self.forecast.shuffle(&mut left);
         // Unhealthy pods go first, because they take nothing from their budgets.
         left.sort_by_key(|pod| (!pod.unready, self.variation.last.contains(&pod.uid)));
@@ -208,7 +210,10 @@ impl<'c, 'a> Course<'c, 'a> {
 
         let mut blocked = self.blocked(node, left);
         blocked.extend(unmanaged);
-        DrainedNode { node: info.name.clone(), steps, blocked, not_ready: info.is_not_ready() }
+        let drained =
+            DrainedNode { node: info.name.clone(), steps, blocked, not_ready: info.is_not_ready() };
+        self.report.blockers.extend(drained.is_stuck().then(|| Blocker::named(&info.name)));
+        drained
     }
 
     /// Tries to evict a pod. Returns true, and records the eviction, if both the eviction guard and
@@ -414,6 +419,11 @@ impl<'c, 'a> Course<'c, 'a> {
         let mut guarded = Vec::new();
         let mut by_budgets: BTreeMap<&[usize], Vec<Arc<PodInfo>>> = BTreeMap::new();
         for pod in left {
+            self.report.blockers.insert(Blocker {
+                group: scheduling.view.memberships(&pod).first().map(|it| it.key.to_string()),
+                is_of_longhorn: longhorn::is_instance_manager(&pod),
+                ..Blocker::named(budgets.keys(budgets.of_pod(&pod.uid)))
+            });
             match self.guard_refusal(&pod, &self.absences.gone) {
                 Some(reason) => guarded.push(Drain {
                     node: name.clone(),
@@ -476,7 +486,7 @@ impl<'c, 'a> Course<'c, 'a> {
 }
 
 /// Whether a drain evicts this pod. It skips finished pods, DaemonSet pods and static pods.
-pub(super) fn is_evicted(pod: &PodInfo) -> bool {
+pub(crate) fn is_evicted(pod: &PodInfo) -> bool {
     !pod.terminal && !pod.is_of("DaemonSet") && !pod.is_of("Node")
 }
 

@@ -16,9 +16,9 @@ use std::collections::BTreeSet;
 
 pub(crate) use self::always_blocked::always_blocks;
 use self::budgets::BudgetIndex;
-pub(crate) use self::course::{Course, Held, NO_CONTROLLER, Outcome, Variation};
+pub(crate) use self::course::{Course, Held, NO_CONTROLLER, Outcome, Variation, is_evicted};
 use self::longhorn::LonghornCopies;
-pub(crate) use self::report::{Drain, DrainReport, DrainStep, DrainedNode};
+pub(crate) use self::report::{Blocker, Drain, DrainReport, DrainStep, DrainedNode};
 pub(crate) use self::stops::Dependents;
 use super::forecast::Scheduling;
 use crate::api::Pod;

@@ -24,6 +24,13 @@ pub(crate) struct DrainReport {
     /// The pending pods whose volumes keep them from some of the other nodes.
     #[serde(skip)]
     pub(crate) tied_pods: BTreeSet<String>,
+    /// What blocks the drain in any order, or may.
+    #[serde(skip)]
+    pub(crate) blockers: BTreeSet<Blocker>,
+    /// The databases that would lose their data for good, each with the cause.
+    pub loses_data: BTreeMap<String, String>,
+    /// The reasons for which users have accepted obstacles, by database or object.
+    pub accepted: BTreeMap<String, Str>,
     /// The databases that would stop at some time, in any of the orders.
     pub stops: BTreeSet<String>,
     /// The databases that cannot lose any member, and so are down until the evicted member runs
@@ -114,6 +121,17 @@ pub struct Drain {
     pub because: String,
 }
 
+/// An obstacle to a drain, by the names with which a user can accept it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Blocker {
+    /// A budget, a pod or a node.
+    pub object: String,
+    /// The group of the pod that cannot leave.
+    pub group: Option<String>,
+    pub is_of_longhorn: bool,
+    pub is_doubt: bool,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub(crate) struct MemberWait {
@@ -130,6 +148,7 @@ impl DrainReport {
     /// drain.
     pub(super) fn unite(&mut self, mut other: Self) {
         self.may_be_preempted.extend(&other.preempted - &self.preempted);
+        self.blockers.append(&mut other.blockers);
         self.stops.append(&mut other.stops);
         self.interrupted.append(&mut other.interrupted);
         self.stopped_by.append(&mut other.stopped_by);
@@ -146,7 +165,8 @@ impl DrainReport {
     pub(super) fn add_doubts(&mut self, other: Self, unsealed: impl FnOnce() -> Self) {
         if other.is_blocked() && !self.is_blocked() {
             if unsealed().is_blocked() {
-                self.may_block.push("It waits for pods that may not come back".to_owned());
+                let text = "It waits for pods that may not come back";
+                self.add_possible_block(text.to_owned(), other.blockers);
             } else {
                 self.waits_for_unsealing = true;
             }
@@ -155,6 +175,15 @@ impl DrainReport {
         for group in other.stops {
             self.may_stop.entry(group).or_insert_with(|| reason.to_owned());
         }
+    }
+
+    pub(crate) fn add_possible_block(
+        &mut self,
+        text: String,
+        blockers: impl IntoIterator<Item = Blocker>,
+    ) {
+        self.may_block.push(text);
+        self.blockers.extend(blockers.into_iter().map(|it| Blocker { is_doubt: true, ..it }));
     }
 
     /// Removes a database from the milder lists, such as `may_stop`, if it is in a worse one, such
@@ -172,6 +201,12 @@ impl DrainReport {
     /// How many evicted pods get no other node.
     pub(crate) fn pending(&self) -> usize {
         self.nodes.iter().flat_map(|node| &node.steps).map(|step| step.pending.len()).sum()
+    }
+}
+
+impl Blocker {
+    pub(crate) fn named(object: impl ToString) -> Self {
+        Self { object: object.to_string(), ..Self::default() }
     }
 }
 

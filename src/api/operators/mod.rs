@@ -13,6 +13,8 @@ mod rules;
 #[cfg(test)]
 mod tests;
 
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use self::fields::list;
@@ -196,12 +198,24 @@ impl<'a> Reading<'a> {
         list(&self.0["fenced"]).any(|name| name == pod)
     }
 
+    pub(crate) fn switchover(self) -> Option<Switchover<'a>> {
+        Switchover::deserialize(&self.0["switchover"]).ok()
+    }
+
     /// Whether the operator takes the vote from a member with these labels.
     pub(crate) fn withholds_vote(self, label: impl Fn(&str) -> Option<&'a Str>) -> bool {
         list(&self.0["withoutVote"]).filter_map(Value::as_object).any(|labels| {
             labels.iter().all(|(key, value)| label(key).map(Str::as_str) == value.as_str())
         })
     }
+}
+
+/// A planned change of the primary that the operator has begun, between the pods with these names.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Switchover<'a> {
+    pub from: &'a str,
+    pub to: &'a str,
+    pub since: Option<Timestamp>,
 }
 
 /// Whether the user has told the operator to run no pods, as for a Ceph outside the cluster.

@@ -3,6 +3,7 @@
 
 use serde_json::{Value, json};
 
+use super::Switchover;
 use super::fields::{HOST, ZONE, list, number, text};
 use crate::api::ObjectMeta;
 use crate::model::Str;
@@ -11,6 +12,8 @@ const STANDBY: &str = "it follows another cluster, and takes no writes";
 /// These two switch a database off. Test them first, because only one doubt is stored.
 pub(super) const HIBERNATES: &str = "it hibernates";
 pub(super) const SHUT_DOWN: &str = "it is shut down";
+/// `PhaseFailOver` in api/v1/cluster_types.go of CloudNativePG.
+const FAILOVER_PHASE: &str = "Failing over";
 const GALERA_VOTES: &str = "its configuration changes the votes of Galera";
 const NEVER_LEADS: &str = "a member with priority 0 cannot become the primary";
 /// MongoDB allows no more.
@@ -79,6 +82,11 @@ pub(super) fn cloudnative_pg(Resource { meta, spec, status, reading }: &mut Reso
         |name: &Value| name == "*" || text(primaries[0]).is_empty() || primaries.contains(&name);
     if list(&fenced).next().is_some() {
         reading["fenced"] = list(&fenced).filter(|name| name.is_string()).cloned().collect();
+    }
+    let [from, to] = primaries.map(text);
+    if !from.is_empty() && !to.is_empty() && from != to && status["phase"] != FAILOVER_PHASE {
+        let since = text(&status["targetPrimaryTimestamp"]).parse().ok();
+        reading["switchover"] = json!(Switchover { from, to, since });
     }
     let is_by_domain = has_others("podFailureDomainKeys") || has_others("nodeFailureDomainKeys");
     first([

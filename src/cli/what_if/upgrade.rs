@@ -1,32 +1,33 @@
 //! `quorate what-if upgrade`: drains one node after the other in a copy of the cluster.
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 
-use super::{DrainArgs, DrainGate, Versioned, caveat_of};
-use crate::analysis::audit::upgrade::{LOST_DATA, Upgrade};
+use super::{DrainArgs, Versioned, caveat_of};
+use crate::analysis::audit::upgrade::Upgrade;
+use crate::analysis::audit::{DrainGate, Failure};
 use crate::cli::audit::{ask_selected, read_accepted};
 use crate::cli::cluster::{require_nodes, warn};
 use crate::cli::selection::Selection;
 use crate::cli::terminal::screen;
-use crate::cli::{FOUND, Format};
+use crate::cli::{Format, fail_on};
 use crate::model::all_of;
 use crate::report::upgrade_text;
 
 const SCHEMA: &str = "quorate.dev/upgrade/v1";
+const FAIL_ON_LOSS: &str = "To get exit code 1 if data would be lost, add --fail-on lost-data.";
 const NAMES_SHOWN_MAX: usize = 10;
 
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("nodes", |nodes| nodes.help("The nodes to upgrade. By default all")))]
 #[command(mut_arg("selector", |it| it.help("Only the nodes with these labels, such as pool=db")))]
+#[command(mut_arg("fail_on", |it| it.help(
+    "What makes the exit code 1. Separate several with commas. The default is \
+     `stop,blocked,lost-data`"
+)))]
 pub(super) struct UpgradeArgs {
     /// A like node arrives before each drain, and the old one never returns.
     #[arg(long)]
     replace: bool,
-    /// A YAML file with the databases whose obstacles are accepted, as in the audit. To accept
-    /// a loss of data, write lost-data:NAMESPACE/NAME.
-    #[arg(long, value_name = "FILE")]
-    accept: Option<PathBuf>,
     /// While a node reboots, fail only for obstacles that will stay when it is back. A node counts
     /// as rebooting for 30 minutes after its cordon or failure.
     #[arg(long)]
@@ -36,8 +37,9 @@ pub(super) struct UpgradeArgs {
 }
 
 pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
-    let DrainArgs { scope, config, fail_on, output, verbose, .. } = &args.drain;
-    let accepted = args.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
+    let DrainArgs { scope, config, accept, output, verbose, .. } = &args.drain;
+    let gates = fail_on::gates(&args.drain.fail_on, DrainGate::OF_UPGRADE, &DrainGate::None)?;
+    let accepted = accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
     let cluster = scope.read_configured(config.as_ref())?;
     require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
     let caveat = caveat_of(scope, &cluster);
@@ -61,31 +63,15 @@ pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
         let lasting = if lasting.is_empty() { "none" } else { &lasting };
         warn(format_args!("{nodes} may be rebooting, so only lasting obstacles count: {lasting}"));
     }
-    let fails = fail_on.iter().any(|gate| {
-        let open = report.obstacles.iter().filter(|it| it.accepted.is_none());
-        let mut open = open.filter(|it| it.is_lasting || !is_excused);
-        match gate {
-            DrainGate::Stop => open.any(|it| !it.kind.is_of_drain()),
-            DrainGate::Blocked => open.any(|it| it.kind.is_of_drain()),
-            DrainGate::LostData => report.open_losses().next().is_some(),
-        }
-    });
-    let hint = report.open_losses().next().map(|loss| match fail_on.contains(&DrainGate::LostData) {
-        true => format!(
-            "To accept a loss of data, add the key {LOST_DATA}{} to the file of --accept, with a \
-             reason as its value.",
-            loss.object
-        ),
-        false => "To get exit code 1 if data would be lost, add --fail-on lost-data.".to_owned(),
-    });
-    let notes = [hint.as_deref().unwrap_or_default(), caveat];
-    let text = || upgrade_text(&report, notes, *verbose, &call, &screen());
+    let failure = Failure::of_upgrade(&report, gates, is_excused);
+    let misses_loss = !gates.contains(&DrainGate::LostData)
+        && !gates.contains(&DrainGate::None)
+        && report.open_losses().next().is_some();
+    let hint = if misses_loss { FAIL_ON_LOSS } else { "" };
+    let text = || upgrade_text(&report, &failure, [hint, caveat], *verbose, &call, &screen());
     output.print(&Versioned { schema: SCHEMA, report: &report }, text)?;
-    if !fails
-        && !matches!(output, Format::Text)
-        && let Some(hint) = hint
-    {
+    if misses_loss && failure.is_empty() && !matches!(output, Format::Text) {
         warn(format_args!("{hint}"));
     }
-    Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+    Ok(fail_on::exit_code(&failure))
 }

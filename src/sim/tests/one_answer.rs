@@ -268,7 +268,7 @@ fn what_if(objects: &Objects, cause: Cause) -> Option<u32> {
             lost.unwrap().members[0].next.wait_seconds
         }
         _ => {
-            let found = drain(&question, Some(&quorate), &[node.into()], None).unwrap();
+            let (found, _) = drain(&question, Some(&quorate), &[node.into()], None).unwrap();
             found.waits.first().map(|wait| wait.seconds)
         }
     };

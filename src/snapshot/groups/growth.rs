@@ -52,12 +52,7 @@ impl Snapshot {
         counts_first_pods: bool,
     ) -> Option<Established> {
         let (size, source) = group.size(definition);
-        // New members cannot be recognized in manifests, where all pods are new, or if Quorate may
-        // not list claims, which could all be bound.
-        if size.max(group.wanted) > MEMBERS_MAX
-            || group.pods().any(|pod| self.rendered.contains(&pod.uid))
-            || self.forbidden.iter().any(|kind| kind == "persistentvolumeclaims")
-        {
+        if !self.shows_new_members(group, size) {
             return None;
         }
 
@@ -93,6 +88,14 @@ impl Snapshot {
         (left > 0 || has_volumes).then_some(Established { group, size: left, has_volumes })
     }
 
+    /// New members cannot be recognized in manifests, where all pods are new, or if Quorate may not
+    /// list claims, which could all be bound.
+    pub(super) fn shows_new_members(&self, group: &Group, size: u32) -> bool {
+        size.max(group.wanted) <= MEMBERS_MAX
+            && !group.pods().any(|pod| self.rendered.contains(&pod.uid))
+            && !self.forbidden.iter().any(|kind| kind == "persistentvolumeclaims")
+    }
+
     /// Whether any voter of a group has or had a volume. Voters that currently have no pod are
     /// included. Always false if the group's StatefulSets ask for more than `MEMBERS_MAX` voters.
     pub(crate) fn has_volumes(&self, key: &GroupKey) -> bool {
@@ -125,7 +128,7 @@ impl Snapshot {
 
     /// Splits the voters into two lists: those that are being added and never had data, and the
     /// rest.
-    fn split_off_new<'a>(
+    pub(super) fn split_off_new<'a>(
         &self,
         key: &GroupKey,
         mut voters: Vec<Voter<'a>>,
@@ -197,22 +200,28 @@ impl Snapshot {
     }
 
     /// Returns how many new members the operator has yet to create. These are the members that are
-    /// missing from `voters` to reach `size`, less those that were lost. One member is taken as
-    /// lost for each unused claim that has or had a volume, and is named like the voters' claims.
+    /// missing from `voters` to reach `size`, less one for each idle claim, which is taken as lost.
     fn left_to_operator(&self, key: &GroupKey, size: u32, voters: &[Voter<'_>]) -> usize {
         let missing = (size as usize).saturating_sub(voters.len());
+        if missing == 0 {
+            return 0;
+        }
+        let idle = self.idle_claims(key, voters).into_iter();
+        missing.saturating_sub(idle.filter(|claim| self.volumes.has_or_had_volume(claim)).count())
+    }
+
+    /// The claims that are named like those of the voters, and belong to none of them.
+    pub(super) fn idle_claims(&self, key: &GroupKey, voters: &[Voter<'_>]) -> Vec<&PodKey> {
         let used: BTreeSet<&PodKey> = voters.iter().flat_map(|voter| &voter.claims).collect();
-        let first =
-            voters.iter().filter_map(|voter| voter.claims.first()).take_while(|_| missing > 0);
+        let first = voters.iter().filter_map(|voter| voter.claims.first());
         let patterns: BTreeSet<Str> = first.map(|claim| without_numbers(&claim.name)).collect();
         let claims = self.volumes.claim_keys().take_while(|_| !patterns.is_empty());
-        let lost = claims.filter(|claim| {
+        let idle = claims.filter(|claim| {
             claim.namespace == key.namespace
                 && !used.contains(claim)
                 && patterns.contains(&without_numbers(&claim.name))
-                && self.volumes.has_or_had_volume(claim)
         });
-        missing.saturating_sub(lost.count())
+        idle.collect()
     }
 }
 

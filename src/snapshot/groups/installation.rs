@@ -28,12 +28,7 @@ impl Snapshot {
         if group.wanted > MEMBERS_MAX {
             return false;
         }
-        let sets =
-            Vec::from_iter(group.sets.keys().filter_map(|name| self.set_as_owner(key, name)));
-        let owners = group.pods().flat_map(|pod| self.groups.owners(pod));
-        let owners = owners.chain(sets.iter().flat_map(|set| self.groups.with_owners(set)));
-        let oldest = owners.filter_map(|owner| self.installed(&key.namespace, owner)).min();
-        let Some((from, within)) = oldest else { return false };
+        let Some((from, within)) = self.installation(key, group) else { return false };
         let is_first = |time: Option<Timestamp>| {
             time.is_some_and(|time| (from..=later(from, within)).contains(&time))
         };
@@ -50,6 +45,19 @@ impl Snapshot {
             };
             has_not_run && claims.all(|claim| is_first(claim.created))
         })
+    }
+
+    /// What [`Self::installed`] says of the group's oldest owner.
+    pub(super) fn installation(
+        &self,
+        key: &GroupKey,
+        group: &Group,
+    ) -> Option<(Timestamp, Duration)> {
+        let sets =
+            Vec::from_iter(group.sets.keys().filter_map(|name| self.set_as_owner(key, name)));
+        let owners = group.pods().flat_map(|pod| self.groups.owners(pod));
+        let owners = owners.chain(sets.iter().flat_map(|set| self.groups.with_owners(set)));
+        owners.filter_map(|owner| self.installed(&key.namespace, owner)).min()
     }
 
     fn set_as_owner(&self, key: &GroupKey, name: &Str) -> Option<OwnerReference> {

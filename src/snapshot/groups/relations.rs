@@ -5,8 +5,10 @@ use std::sync::Arc;
 use super::{Group, Groups};
 use crate::api::OwnerReference;
 use crate::api::coordinators::{Coordinator, coordinators, names_coordinator};
+use crate::api::operators::Switchover;
 use crate::groups::{
-    Address, Applies, Backend, GroupKey, InContainer, REDIS_CLUSTER, Rule, SENTINELS, Seat, Vacancy,
+    Address, Applies, Backend, Definition, GroupKey, InContainer, REDIS_CLUSTER, Rule, SENTINELS,
+    Seat, Vacancy,
 };
 use crate::model::{PodKey, Str};
 use crate::snapshot::{Owners, PodInfo, Snapshot};
@@ -244,6 +246,24 @@ impl Groups {
         let mut readings =
             memberships.filter_map(|it| self.declarations.reading(&it.key, &it.definition));
         readings.any(|reading| reading.is_fenced(&pod.key.name))
+    }
+
+    /// Whether the custom resource of a database asks for no pods any more.
+    pub(crate) fn is_switched_off(&self, key: &GroupKey, group: &Group) -> bool {
+        let owners = group.pods().flat_map(|pod| self.owners(pod));
+        owners.filter(|owner| owner.is_custom()).any(|owner| {
+            let namesakes =
+                self.custom_resources(&PodKey::new(key.namespace.clone(), owner.name.clone()));
+            namesakes.iter().any(|it| it.kind == owner.kind && it.is_off())
+        })
+    }
+
+    pub(crate) fn switchover(
+        &self,
+        key: &GroupKey,
+        definition: &Definition,
+    ) -> Option<Switchover<'_>> {
+        self.declarations.reading(key, definition)?.switchover()
     }
 
     fn in_namespace(&self, namespace: &Str) -> impl Iterator<Item = (&GroupKey, &Group)> + use<'_> {

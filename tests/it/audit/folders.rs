@@ -183,7 +183,7 @@ fn an_application_can_have_the_name_of_its_database() {
 #[test]
 fn a_folder_with_only_a_chart_gets_an_answer() {
     let path = folder(&[("Chart.yaml", "name: db"), ("base/pg.yaml", "kind: {{ .Values.kind }}")]);
-    run("audit", &[&path]).exits(0).says("1 source was not read");
+    run("audit", &[&path]).exits(1).says("1 source was not read");
 }
 
 #[test]

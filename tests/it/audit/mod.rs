@@ -28,7 +28,7 @@ mod policies;
 mod resources;
 mod roles;
 mod whole;
-mod worse;
+pub mod worse;
 
 use serde_json::Value;
 

@@ -18,7 +18,7 @@ const OTHERS: [&str; 6] = [
 ];
 
 #[derive(Clone, Copy, Debug)]
-enum Way {
+pub enum Way {
     Unready,
     Pending,
     Failed,
@@ -54,6 +54,10 @@ fn database(group: &Value) -> String {
 }
 
 fn audit_without(healthy: &Dump, pods: &Pods, way: Way) -> Value {
+    stopped(healthy, pods, way).json("audit")
+}
+
+pub fn stopped(healthy: &Dump, pods: &Pods, way: Way) -> Dump {
     let mut dump = healthy.clone();
     let unready = json!([{"type": "Ready", "status": "False"}]);
     for pod in dump.all("Pod").filter(|pod| pods.contains(&key(pod))) {
@@ -71,8 +75,9 @@ fn audit_without(healthy: &Dump, pods: &Pods, way: Way) -> Value {
     // A dump without any pod is refused.
     let web = json!({"name": "web", "namespace": "web"});
     let spec = json!({"containers": [{"name": "web"}]});
+    dump.0.retain(|it| key(it) != key(&json!({"metadata": web})));
     dump.0.push(json!({"apiVersion": "v1", "kind": "Pod", "metadata": web, "spec": spec}));
-    dump.json("audit")
+    dump
 }
 
 /// The mark of the database's worst part.
@@ -95,7 +100,7 @@ fn mark(audit: &Value, name: &str) -> Mark {
 }
 
 /// For each database: all its pods, those of each part, and the first and the last of each part.
-fn victims(healthy: &Dump) -> BTreeMap<String, BTreeSet<Pods>> {
+pub fn victims(healthy: &Dump) -> BTreeMap<String, BTreeSet<Pods>> {
     let all = healthy.0.iter().filter(|it| it["kind"] == "Pod").map(key).collect();
     let mut found: BTreeMap<String, BTreeSet<Pods>> = BTreeMap::new();
     for group in items(&audit_without(healthy, &all, Way::Unready)["groups"]) {

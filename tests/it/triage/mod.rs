@@ -46,7 +46,7 @@ fn the_laws_hold_in_all_dumps_of_the_tests() {
     all.iter().for_each(|dump| laws::check(dump.to_str().unwrap(), 2));
 }
 
-fn dumps(folder: &Path) -> Vec<PathBuf> {
+pub fn dumps(folder: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let is_dump = |path: &PathBuf| {
         path.extension().is_some_and(|ending| ending == "json")

@@ -59,7 +59,7 @@ def cloudnative_pg_upgrade_of_unequal_hosts() -> None:
 
 def expect_safe_upgrade(database: CloudNativePg) -> None:
     client, history = Client(database), History()
-    say(kube.run("quorate", "what-if", "upgrade", *HOSTS, "--fail-on=stop,blocked"))
+    say(kube.run("quorate", "what-if", "upgrade", *HOSTS))
 
     expect(not upgrade(*HOSTS), "the upgrade finishes")
 

@@ -7,7 +7,7 @@ use super::super::empty_dirs;
 use super::super::evictions::{BUDGETS_OF_OPERATOR, Weakness, has_budgets_of_operator, weakness};
 use super::super::remedies::Remedies;
 use super::moving::belongs_to_node;
-use super::{Kind, LONGHORN, Obstacle, Upgrade, UpgradeReport, karpenter};
+use super::{Kind, LONGHORN, Obstacle, UNLISTED_BUDGETS, Upgrade, UpgradeReport, karpenter};
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::longhorn::{self, LonghornCopies};
 use crate::analysis::explain::StaleReplica;
@@ -16,7 +16,6 @@ use crate::analysis::present::Present;
 use crate::analysis::rendering::ChangedBudget;
 use crate::analysis::verdict::LEFT_OUT;
 use crate::analysis::words;
-use crate::groups::Engine;
 use crate::model::{CORDONED, Str, later};
 use crate::placement::{GroupStanding, State};
 use crate::safety::is_guarded;
@@ -91,7 +90,7 @@ impl Upgrade<'_> {
         let Some(budgets) = self.question.budgets else {
             let remedy = "run the command as a user who may list them";
             let because = "the PodDisruptionBudgets could not be listed";
-            add(Kind::MayBlock, "PodDisruptionBudgets".into(), because, remedy);
+            add(Kind::MayBlock, UNLISTED_BUDGETS.into(), because, remedy);
             return report;
         };
 
@@ -189,10 +188,8 @@ impl Upgrade<'_> {
         Some(Obstacle { database: Some(group.key.to_string()), ..obstacle.fixed_by(steps) })
     }
 
-    /// Reports the databases on these nodes that keep their data in `emptyDir` volumes. A database
-    /// with a single member becomes a `LosesData` obstacle, unless its engine is unknown or is
-    /// often a cache. The rest are only listed in `report.wiped`: in a larger database, the other
-    /// members restore the data.
+    /// Reports the databases on these nodes that keep their data in `emptyDir` volumes. Unless that
+    /// is a loss, they are only listed in `report.wiped`.
     fn add_empty_dirs(
         &self,
         nodes: &NodeSet,
@@ -204,8 +201,7 @@ impl Upgrade<'_> {
         for group in groups.iter().filter(|it| it.pods.voters().any(|it| nodes.contains(it.node))) {
             let Some(found) = empty_dirs::finding(group, &remedies) else { continue };
             let name = group.key.to_string();
-            let engine = group.definition.terms.engine.and_then(Engine::named);
-            if group.size == 1 && engine.is_some_and(|engine| !engine.is_often_cache) {
+            if empty_dirs::is_loss(group) {
                 report.add(
                     Obstacle::new(Kind::LosesData, name, &found.cause, &found.remedy.text),
                     &[],

@@ -19,8 +19,8 @@ use rand::seq::SliceRandom;
 
 use self::moving::Rollout;
 pub(crate) use self::report::{Ending, Kind, Obstacle, UpgradeReport};
+use super::losses::nodes_named;
 use super::remedies::Remedies;
-use super::what_if::nodes_named;
 use super::{AuditQuestion, LossError};
 
 use crate::analysis::drain::derived::unknown_budgets;
@@ -46,7 +46,9 @@ const WORK_MAX: usize = 30_000;
 pub(crate) const LOST_DATA: &str = "lost-data:";
 /// The name of all obstacles that Longhorn's instance managers cause. Their own names change with
 /// each release of Longhorn.
-const LONGHORN: &str = "Longhorn";
+pub(super) const LONGHORN: &str = "Longhorn";
+/// The name of the obstacle that budgets could not be listed.
+pub(super) const UNLISTED_BUDGETS: &str = "PodDisruptionBudgets";
 
 /// The upgrade that a user asks about.
 #[derive(Clone, Copy)]
@@ -141,18 +143,7 @@ impl Upgrade<'_> {
             if obstacle.places.is_empty() {
                 obstacle.places = group.map(|it| remedies.places(it, None)).unwrap_or_default();
             }
-            let reason = group.and_then(|it| accepted.reason(view.snapshot(), it));
-            let database = group.map(|it| it.key.database());
-            let mut keys = std::iter::once(&obstacle.object).chain(&database);
-            let of_loss = keys.find_map(|name| accepted.named.get(&format!("{LOST_DATA}{name}")));
-            let of_loss = if obstacle.kind == Kind::LosesData { of_loss } else { None };
-            let mut reason = of_loss.or(reason).or_else(|| accepted.named.get(&obstacle.object));
-            if obstacle.is_of_longhorn {
-                obstacle.object = LONGHORN.to_owned();
-                reason = reason.or_else(|| accepted.named.get(LONGHORN));
-            }
-            obstacle.loss_accepted = of_loss.cloned();
-            obstacle.accepted = reason.cloned();
+            obstacle.note_acceptance(accepted, view.snapshot(), group.copied());
             if obstacle.kind <= Kind::Stops {
                 report.unknown.remove(&obstacle.object);
                 report.interrupted.remove(&obstacle.object);

@@ -4,10 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
+use super::{LONGHORN, LOST_DATA};
+use crate::analysis::audit::Acceptances;
 use crate::analysis::drain::DrainedNode;
 use crate::analysis::gist::Gist;
 use crate::analysis::present::Present;
+use crate::analysis::words::database;
 use crate::model::{Place, Str};
+use crate::placement::GroupStanding;
+use crate::snapshot::Snapshot;
 use crate::steps::{Command, Step, summary};
 
 #[derive(Debug, Default, Serialize)]
@@ -126,7 +131,7 @@ impl Kind {
 }
 
 impl Obstacle {
-    pub(super) fn new(kind: Kind, object: String, because: &str, remedy: &str) -> Self {
+    pub(crate) fn new(kind: Kind, object: String, because: &str, remedy: &str) -> Self {
         let database = (!kind.is_of_drain()).then(|| object.clone());
         // Why a drain may stop a database is said without its name.
         let is_shared = matches!(kind, Kind::Stops | Kind::MayStop);
@@ -142,6 +147,40 @@ impl Obstacle {
     /// For a doubt that this step of [`crate::analysis::rendering`] settles.
     pub(super) fn settled_by(self, step: Step) -> Self {
         Self { environments: step.commands.clone(), command: None, ..self.fixed_by(vec![step]) }
+    }
+
+    /// Notes why users have accepted it, if they have. `group` is that of `database`.
+    pub(crate) fn note_acceptance(
+        &mut self,
+        accepted: &Acceptances,
+        snapshot: &Snapshot,
+        group: Option<&GroupStanding<'_>>,
+    ) {
+        let database = group.map(|it| it.key.database());
+        let mut keys = std::iter::once(&self.object).chain(&database);
+        let of_loss = keys.find_map(|name| accepted.named.get(&format!("{LOST_DATA}{name}")));
+        let of_loss = if self.kind == Kind::LosesData { of_loss } else { None };
+        let reason = of_loss.or(group.and_then(|it| accepted.reason(snapshot, it)));
+        let mut reason = reason.or_else(|| accepted.named.get(&self.object));
+        if self.is_of_longhorn {
+            self.object = LONGHORN.to_owned();
+            reason = reason.or_else(|| accepted.named.get(LONGHORN));
+        }
+        self.loss_accepted = of_loss.cloned();
+        self.accepted = reason.cloned();
+    }
+
+    /// Whoever has accepted a placement has not accepted the loss of its data.
+    pub(crate) fn acceptance(&self) -> Option<&Str> {
+        match self.kind {
+            Kind::LosesData => self.loss_accepted.as_ref(),
+            _ => self.accepted.as_ref(),
+        }
+    }
+
+    /// What a user calls it: its database, or else its object.
+    pub(crate) fn name(&self) -> &str {
+        self.database.as_deref().map_or(&self.object, database)
     }
 
     /// An obstacle whose remedy only the audit knows.

@@ -1,0 +1,81 @@
+//! Which results of a drain or an upgrade fail a CI job.
+
+use super::Failure;
+use super::upgrade::{Kind, LOST_DATA, Obstacle, UpgradeReport};
+
+/// A reason for a drain or an upgrade to fail a job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum DrainGate {
+    /// A database may be down, or lose data in an upgrade. In `drain`, even a restart counts.
+    Stop,
+    /// A database would stop, and is not only down while one pod restarts.
+    Outage,
+    /// A drain would not complete, or may not.
+    Blocked,
+    /// Data would be deleted. In `upgrade`, also if the platform replaces its nodes.
+    LostData,
+    /// Nothing: the exit code is 0 for each answer.
+    None,
+}
+
+impl DrainGate {
+    /// A drain restarts each single instance on the node, so `Stop` would fail nearly all drains.
+    pub(crate) const OF_DRAIN: &[Self] = &[Self::Outage, Self::Blocked, Self::LostData];
+    pub(crate) const OF_UPGRADE: &[Self] = &[Self::Stop, Self::Blocked, Self::LostData];
+
+    fn fails(self, obstacle: &Obstacle) -> bool {
+        let is_open = obstacle.accepted.is_none();
+        match self {
+            Self::Stop => is_open && !obstacle.kind.is_of_drain(),
+            Self::Outage => is_open && obstacle.kind == Kind::Stops,
+            Self::Blocked => is_open && obstacle.kind.is_of_drain(),
+            Self::LostData => obstacle.kind == Kind::LosesData && obstacle.loss_accepted.is_none(),
+            Self::None => false,
+        }
+    }
+}
+
+impl Kind {
+    fn noun(self) -> &'static str {
+        match self {
+            Self::LosesData => "a loss of data",
+            Self::Stops => "an outage",
+            Self::Blocks => "a blocked drain",
+            Self::MayStop => "possible downtime",
+            Self::MayBlock => "a drain that may hang",
+        }
+    }
+}
+
+impl Failure {
+    /// With `only_lasting`, the obstacles that may end with a reboot do not count.
+    pub(crate) fn of_upgrade(
+        report: &UpgradeReport,
+        gates: &[DrainGate],
+        only_lasting: bool,
+    ) -> Self {
+        let own = report.obstacles.iter().filter(|it| it.is_lasting || !only_lasting);
+        let mut failure = Self::of_obstacles(own, gates);
+        if gates.contains(&DrainGate::LostData) {
+            report.open_losses().for_each(|loss| failure.add_obstacle(loss));
+        }
+        failure
+    }
+
+    pub(crate) fn of_obstacles<'a>(
+        obstacles: impl IntoIterator<Item = &'a Obstacle>,
+        gates: &[DrainGate],
+    ) -> Self {
+        let mut failure = Self::default();
+        let failing = obstacles.into_iter().filter(|it| gates.iter().any(|gate| gate.fails(it)));
+        failing.for_each(|obstacle| failure.add_obstacle(obstacle));
+        failure
+    }
+
+    fn add_obstacle(&mut self, obstacle: &Obstacle) {
+        let prefix = if obstacle.kind == Kind::LosesData { LOST_DATA } else { "" };
+        // The file of `--accept` has no keys of several words, such as the names of two budgets.
+        let name = Some(obstacle.name()).filter(|name| !name.contains(' '));
+        self.add(obstacle.kind.noun(), prefix, name);
+    }
+}
