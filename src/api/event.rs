@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::meta::ObjectMeta;
+use super::meta::{ObjectMeta, str_is_empty};
+use super::phase::DELAYED;
 use crate::model::{Str, null_as_default};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -16,6 +17,13 @@ pub struct Event {
     pub reason: Str,
     #[serde(deserialize_with = "null_as_default")]
     pub message: Str,
+    /// Dumps of 1fad79d4 lack it.
+    #[serde(
+        rename = "type",
+        deserialize_with = "null_as_default",
+        skip_serializing_if = "str_is_empty"
+    )]
+    pub type_: Str,
 }
 
 /// The reasons with which a kubelet rejects a pod, apart from those that start with `OutOf`.
@@ -31,6 +39,13 @@ const REJECTIONS: [&str; 8] = [
 ];
 
 impl Event {
+    /// Whether a command keeps it from a cluster, and in a dump. The texts of other events can have
+    /// passwords, such as the output of a probe.
+    pub(crate) fn is_kept(&self) -> bool {
+        let has_reason = matches!(&*self.reason, "FailedCreate" | DELAYED) || self.is_rejection();
+        has_reason && self.type_ != "Normal"
+    }
+
     /// Whether Cluster Autoscaler or Karpenter adds a node for a pending pod.
     #[cfg(feature = "kubernetes")]
     pub(crate) fn promises_node(&self) -> bool {

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::cluster::{Cluster, ClusterArgs};
 use super::progress;
 use super::selection::Selection;
+use crate::api::Event;
 use crate::api::decode::{DumpInfo, to_value};
 use crate::scheduler::recording::remove_unread;
 
@@ -23,6 +24,7 @@ pub(crate) struct DumpArgs {
 pub(crate) fn run(args: &DumpArgs) -> anyhow::Result<ExitCode> {
     let mut cluster = args.cluster.read(args.namespace.as_deref(), true)?;
     args.cluster.ask(&mut cluster, args.namespace.as_deref(), Selection::default())?;
+    cluster.objects.events.retain(Event::is_kept);
     progress::end();
     let time = match args.cluster.is_dump() {
         true => cluster.objects.dump.as_ref().and_then(|dump| dump.time),

@@ -7,8 +7,7 @@ use futures::FutureExt;
 use kube::Client;
 use serde::Deserialize;
 
-use crate::api::phase::DELAYED;
-use crate::api::{DecodeError, Format, Kind, Need, Objects, admission, decode};
+use crate::api::{DecodeError, Event, Format, Kind, Need, Objects, admission, decode};
 use crate::groups::{Presets, ResourceKind};
 use crate::kubernetes::connection::{ConnectError, Connection, Purpose, describe};
 use crate::kubernetes::discovery::{self, GROUPS, Served};
@@ -185,10 +184,7 @@ pub(crate) fn list_events(
         let path = Kind::Event.path();
         let events = lister.list_permitted(&path, Some("type=Warning")).await;
         lister.take_in(&path, events)?;
-        let events = &mut lister.listing.cluster.objects.events;
-        events.retain(|event| {
-            matches!(&*event.reason, "FailedCreate" | DELAYED) || event.is_rejection()
-        });
+        lister.listing.cluster.objects.events.retain(Event::is_kept);
         Ok(lister.listing.cluster)
     })
 }
