@@ -89,6 +89,7 @@ fn resolve_profile(
         pre_bind: names(ExtensionPoint::PreBind),
         bind: vec![only_one(names(ExtensionPoint::Bind), path, ExtensionPoint::Bind)?],
         args: args(&profile.plugin_config, config.infrastructure.as_ref(), known),
+        infrastructure: config.infrastructure.clone(),
         unsupported: unsupported(&merged, known),
         extenders: Vec::new(),
         notices: Vec::new(),

@@ -49,6 +49,8 @@ pub struct EffectiveProfile {
     pub bind: Vec<Str>,
     /// Arguments as written. Each plugin decodes its own.
     pub args: BTreeMap<Str, serde_json::Value>,
+    /// From the top level of the file. The arguments of the plugins have copies.
+    pub infrastructure: Option<serde_json::Value>,
     /// Enabled plugins of kube-scheduler that Quorate does not have.
     pub unsupported: Vec<Str>,
     /// In the order of the file. All profiles have the same.

@@ -22,8 +22,9 @@ use super::post_filter::{PostFilterPlugin, VictimPlugin};
 use super::registry::{ArgsError, Instance, Registry};
 use super::status::Status;
 use super::{ClusterEvent, Hint, builtin};
-use crate::config::{Base, EffectiveProfile};
+use crate::config::{Base, EffectiveProfile, FieldPath, decode};
 use crate::model::{Instant, Str};
+use crate::placement::Topology;
 use crate::snapshot::{ClaimDecision, NodeIndex, PodInfo, Snapshot, View};
 
 /// The plugins of one scheduler profile, by extension point and in the order in which they run.
@@ -58,6 +59,15 @@ pub enum ProfileError {
     NoSuchPlugin { profile: Str, plugin: Str, point: &'static str },
     #[error("profile {profile}: pluginConfig of {plugin}")]
     Args { profile: Str, plugin: Str, source: ArgsError },
+    #[error("{0}")]
+    Infrastructure(String),
+}
+
+/// Decodes the field `infrastructure` of a configuration, or of the arguments of a plugin.
+pub(crate) fn declared_topology(declared: &Value) -> Result<Topology, String> {
+    let path = FieldPath::root().field("infrastructure");
+    let declaration = decode(declared, &path).map_err(|error| error.to_string())?;
+    Topology::new(&declaration).map_err(|error| format!("{path}.{error}"))
 }
 
 impl Framework {
@@ -95,6 +105,10 @@ impl Framework {
     }
 
     pub fn new(profile: &EffectiveProfile, registry: &Registry) -> Result<Self, ProfileError> {
+        // Otherwise the error would name the first plugin that has a copy.
+        if let Some(declared) = &profile.infrastructure {
+            declared_topology(declared).map_err(ProfileError::Infrastructure)?;
+        }
         let mut plugins = PluginInstances { profile, registry, built: BTreeMap::new() };
         let mut framework = Self {
             scheduler_name: profile.scheduler_name.clone(),

@@ -37,7 +37,7 @@ pub use cluster_event::{ClusterEvent, Hint};
 pub(crate) use diagnosis::Diagnosis;
 pub(crate) use filtering::Filtered;
 pub use framework::Framework;
-pub(crate) use framework::ProfileError;
+pub(crate) use framework::{ProfileError, declared_topology};
 pub(crate) use merge_patch::merged;
 pub use normalize::Normalize;
 pub(crate) use normalize::{min_and_max, rescale};

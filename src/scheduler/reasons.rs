@@ -7,8 +7,10 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::Scheduler;
-use crate::config::{EffectiveConfiguration, FieldPath, decode};
-use crate::framework::{ArgsError, BriefColumn, EXTENDERS, Framework, ProfileError};
+use crate::config::EffectiveConfiguration;
+use crate::framework::{
+    ArgsError, BriefColumn, EXTENDERS, Framework, ProfileError, declared_topology,
+};
 use crate::groups::Membership;
 use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding, State, Topology, TopologyMemo, UnitKind};
@@ -108,14 +110,14 @@ pub(crate) fn topology(configuration: &EffectiveConfiguration) -> Result<Topolog
     for profile in &configuration.profiles {
         for (plugin, args) in &profile.args {
             let Some(declared) = args.get("infrastructure") else { continue };
-            let failed = |reason: String| ProfileError::Args {
-                profile: profile.scheduler_name.clone(),
-                plugin: plugin.clone(),
-                source: ArgsError::Decode(format!("infrastructure.{reason}")),
-            };
-            let declaration =
-                decode(declared, &FieldPath::root()).map_err(|error| failed(error.to_string()))?;
-            return Topology::new(&declaration).map_err(|error| failed(error.to_string()));
+            return declared_topology(declared).map_err(|reason| match profile.infrastructure {
+                Some(_) => ProfileError::Infrastructure(reason),
+                None => ProfileError::Args {
+                    profile: profile.scheduler_name.clone(),
+                    plugin: plugin.clone(),
+                    source: ArgsError::Decode(reason),
+                },
+            });
         }
     }
     Ok(Topology::default())
