@@ -31,6 +31,8 @@ pub(crate) enum OperatorBudgets {
 pub(crate) struct Members {
     pub name: String,
     pub replicas: Value,
+    /// The field of the resource that has this number.
+    pub replicas_field: &'static str,
     /// The number of the first pod.
     pub first: u32,
     pub labels: Value,
@@ -46,12 +48,21 @@ pub(crate) struct Members {
     pub budgets: OperatorBudgets,
 }
 
+/// A number of pods, after the name of its field.
+type Count<'a> = (&'static str, &'a Value);
+
 impl Members {
     /// `fields` has the fields of a pod's spec. Without a number, there is one pod.
-    fn new(name: String, replicas: &Value, labels: Value, fields: &Value) -> Self {
+    fn new(
+        name: String,
+        (replicas_field, replicas): Count<'_>,
+        labels: Value,
+        fields: &Value,
+    ) -> Self {
         let mut members = Self {
             name,
             replicas: replicas.clone(),
+            replicas_field,
             first: 0,
             selector: labels.clone(),
             labels,
@@ -148,7 +159,8 @@ pub(super) fn cloudnative_pg(object: &Value, _: &[&Value]) -> Vec<Members> {
         apart[field] = all.cloned().collect();
     }
 
-    let mut members = Members::new(name.to_owned(), &spec["instances"], labels, spec);
+    let mut members =
+        Members::new(name.to_owned(), ("spec.instances", &spec["instances"]), labels, spec);
     members.copy(own);
     members.spec["affinity"] = json!({
         "nodeAffinity": own["nodeAffinity"],
@@ -197,7 +209,8 @@ pub(super) fn pooler(object: &Value, beside: &[&Value]) -> Vec<Members> {
     }
     let labels = json!({"cnpg.io/cluster": cluster, "cnpg.io/poolerName": name});
     let pod = &spec["template"];
-    let members = Members::new(name.to_owned(), &spec["instances"], labels, &pod["spec"]);
+    let members =
+        Members::new(name.to_owned(), ("spec.instances", &spec["instances"]), labels, &pod["spec"]);
     let members = members.into_pooler().labelled(&pod["metadata"]["labels"]);
     Vec::from_iter((spec["type"].is_null() || spec["type"] == "rw").then_some(members))
 }
@@ -250,7 +263,8 @@ fn strimzi(cluster: &str, name: &str, component: &str, spec: &Value, pod: &Value
         "strimzi.io/component-type": component, "strimzi.io/name": format!("{cluster}-{component}"),
         "app.kubernetes.io/instance": cluster, "app.kubernetes.io/name": component,
     });
-    let mut members = Members::new(format!("{cluster}-{name}"), &spec["replicas"], labels, pod);
+    let mut members =
+        Members::new(format!("{cluster}-{name}"), ("replicas", &spec["replicas"]), labels, pod);
     members.spec["resources"] = spec["resources"].clone();
     let storage = &spec["storage"];
     let volumes = list(&storage["volumes"]).chain([storage]);
@@ -288,7 +302,8 @@ fn node_set(cluster: &str, set: &Value, spec: &Value) -> Members {
     }
 
     let template = &set["podTemplate"];
-    let mut members = Members::new(name, &set["count"], labels, &template["spec"]);
+    let mut members =
+        Members::new(name, ("spec.nodeSets[].count", &set["count"]), labels, &template["spec"]);
     members.selector = json!({label("statefulset-name"): members.name});
     members.spec["containers"] = template["spec"]["containers"].clone();
     members.claims = list(&set["volumeClaimTemplates"]).map(|it| it["spec"].clone()).collect();
@@ -310,7 +325,7 @@ pub(super) fn rabbitmq(object: &Value, _: &[&Value]) -> Vec<Members> {
     });
     let set = &spec["override"]["statefulSet"]["spec"];
     let replicas = if set["replicas"].is_null() { &spec["replicas"] } else { &set["replicas"] };
-    let mut members = Members::new(format!("{name}-server"), replicas, labels, spec);
+    let mut members = Members::new(format!("{name}-server"), ("replicas", replicas), labels, spec);
     let template = &set["template"];
     members.copy(&template["spec"]);
     let opt_out = "rabbitmq.com/disable-default-topology-spread-constraints";
@@ -340,7 +355,7 @@ const MONGODB: Percona = Percona { levels: &[ZONE, REGION], spread: Some("DoNotS
 const MONGODB_BEFORE_1_16: Percona = Percona { levels: &[BETA_ZONE, BETA_REGION], ..MONGODB };
 
 fn percona(name: String, component: &Value, labels: Value, operator: &Percona) -> Members {
-    let mut members = Members::new(name, &component["size"], labels, component);
+    let mut members = Members::new(name, ("size", &component["size"]), labels, component);
     let own = &component["affinity"];
     let mut level = own["antiAffinityTopologyKey"].as_str().unwrap_or(HOST);
     if ![HOST, "none"].contains(&level) && !operator.levels.contains(&level) {
@@ -424,7 +439,8 @@ pub(super) fn patroni(object: &Value, is_percona: bool) -> Vec<Members> {
     let label = |word: &str| format!("postgres-operator.crunchydata.com/{word}");
     let of_cluster = json!({label("cluster"): cluster, label("data"): "postgres"});
     let derive = |name: &str, set: &Value, labels: Value, apart: &Value| {
-        let mut members = Members::new(format!("{cluster}-{name}"), &set["replicas"], labels, set);
+        let mut members =
+            Members::new(format!("{cluster}-{name}"), ("replicas", &set["replicas"]), labels, set);
         if spec["disableDefaultPodScheduling"] != true {
             let own = list(&set["topologySpreadConstraints"]).cloned();
             let defaults = [HOST, ZONE].map(|level| soft_spread(apart, level));

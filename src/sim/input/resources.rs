@@ -71,7 +71,7 @@ pub(super) fn derive_workloads(
         let derived = all.into_iter().map(|members| stateful_set(resource, object, members));
         let derived = derived.collect::<Result<Vec<_>, _>>().map_err(|problem| InvalidResource {
             resource: name(resource),
-            problem: format!("in its pods: {problem}"),
+            problem: problem.to_string(),
         });
         let derived = derived.and_then(|sets| {
             match sets.iter().find_map(|set| too_many_members(set.spec.replicas)) {
@@ -170,8 +170,9 @@ fn stateful_set(
     object: &Value,
     members: Members,
 ) -> Result<api::StatefulSet, FieldProblem> {
-    let Members { name, replicas, labels, selector, mut spec, is_ephemeral, first, claims, .. } =
-        members;
+    let replicas: Option<i32> = api::from_value(&members.replicas)
+        .map_err(|it| FieldProblem { path: members.replicas_field.to_owned(), ..it })?;
+    let Members { name, labels, selector, mut spec, is_ephemeral, first, claims, .. } = members;
     let template = |number: usize| {
         let name = if number == 0 { "data".to_owned() } else { format!("data{number}") };
         json!({"metadata": {"name": name}, "spec": claims.get(number)})
@@ -202,6 +203,11 @@ fn stateful_set(
             "template": {"metadata": {"labels": labels}, "spec": spec},
         },
     }))
+    .map_err(|FieldProblem { path, problem }| {
+        // The resource has no such template, but it has the fields in it.
+        let path = path.strip_prefix("spec.template.spec.").unwrap_or(&path);
+        FieldProblem { path: format!("in its pods: {path}"), problem }
+    })
 }
 
 fn uid_of_set(owner: &CustomResource, name: &str) -> Str {
