@@ -303,8 +303,9 @@ fn unquoted(word: &str) -> &str {
 /// An address with an `@` may contain a password, and so may a connection string.
 fn limited(value: &str) -> &str {
     let has_secret = || {
-        let lowercase = value.to_ascii_lowercase();
-        ["@", "password=", "pwd=", "token="].iter().any(|sign| lowercase.contains(sign))
+        let words = value.to_ascii_lowercase().replace(' ', "");
+        let signs = ["@", "pass=", "passwd=", "password=", "pwd=", "secret=", "token="];
+        signs.iter().any(|sign| words.contains(sign))
     };
     if value.len() > VALUE_BYTES_MAX || has_secret() { "" } else { value }
 }
