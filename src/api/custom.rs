@@ -49,7 +49,7 @@ pub struct CustomResource {
 
 /// A custom resource before the fields that nobody reads are dropped.
 #[derive(Default, Deserialize)]
-#[serde(default, expecting = "struct CustomResource")]
+#[serde(default)]
 struct WholeResource {
     #[serde(rename = "apiVersion", deserialize_with = "group")]
     group: Str,

@@ -1,8 +1,10 @@
 //! PodDisruptionBudgets: how many pods can be evicted at the same time.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
-use serde::{Deserialize, Serialize};
+use serde::de::{self, IntoDeserializer, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::meta::{ObjectMeta, text_map};
 use super::pod::PodCondition;
@@ -61,11 +63,40 @@ const DISRUPTION_ALLOWED: &str = "DisruptionAllowed";
 const SYNC_FAILED: &str = "SyncFailed";
 
 /// A number of pods, or a percentage such as `50%`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum CountOrPercent {
     Count(i32),
     Percent(Str),
+}
+
+/// The derived decoder would name neither the field nor the types in its error.
+struct CountVisitor;
+
+impl<'de> Deserialize<'de> for CountOrPercent {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(CountVisitor)
+    }
+}
+
+impl Visitor<'_> for CountVisitor {
+    type Value = CountOrPercent;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an integer or a percentage")
+    }
+
+    fn visit_i64<E: de::Error>(self, count: i64) -> Result<Self::Value, E> {
+        i32::deserialize(count.into_deserializer()).map(CountOrPercent::Count)
+    }
+
+    fn visit_u64<E: de::Error>(self, count: u64) -> Result<Self::Value, E> {
+        i32::deserialize(count.into_deserializer()).map(CountOrPercent::Count)
+    }
+
+    fn visit_str<E>(self, text: &str) -> Result<Self::Value, E> {
+        Ok(CountOrPercent::Percent(text.into()))
+    }
 }
 
 impl CountOrPercent {

@@ -132,7 +132,7 @@ where
     Ok(map.into_iter().map(|(key, text)| (key, text.unwrap_or_default())).collect())
 }
 
-/// Decodes a time. The error contains the original text.
+/// Decodes a time.
 pub(crate) fn optional_time<'de, D>(deserializer: D) -> Result<Option<jiff::Timestamp>, D::Error>
 where
     D: Deserializer<'de>,
@@ -156,7 +156,7 @@ impl Visitor<'_> for TimeVisitor {
     type Value = Time;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("a string")
+        formatter.write_str("a time such as 2006-01-02T15:04:05Z")
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Time, E> {
@@ -164,10 +164,8 @@ impl Visitor<'_> for TimeVisitor {
         if text == "null" {
             return Ok(Time(None));
         }
-        let time = text.parse::<jiff::Timestamp>().map_err(|_| {
-            E::custom(format_args!("{text:?} is not a time such as 2006-01-02T15:04:05Z"))
-        });
-        time.map(|time| Time(Some(time)))
+        let time = text.parse().map_err(|_| E::invalid_value(de::Unexpected::Str(text), &self))?;
+        Ok(Time(Some(time)))
     }
 }
 

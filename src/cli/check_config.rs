@@ -189,8 +189,8 @@ mod tests {
         let error = check(&format!("{FILE}{lines}"), &registry()).unwrap_err();
         assert_eq!(
             format!("{error:#}"),
-            "profile quorate: pluginConfig of NodeAffinity: addedAffinty: unknown field with value \
-             1; expected one of addedAffinity"
+            "profile quorate: pluginConfig of NodeAffinity: addedAffinty: unknown field; expected \
+             one of addedAffinity"
         );
     }
 }

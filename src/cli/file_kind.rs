@@ -6,11 +6,21 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use crate::api::decode::values;
 use crate::config;
-use crate::model::{decode_text, skimmed};
+use crate::model::{MARK, require_text, skimmed};
+use crate::offline::input::read_small_file;
 
-/// Only this much of a file is parsed, because a dump can have gigabytes.
+/// This much of a file shows whether it is a dump, which can have gigabytes.
 const START_BYTES: u64 = 64 << 10;
+
+/// How the kinds end that the other files can have: a configuration has those of its plugins, and
+/// can be in a ConfigMap.
+#[rustfmt::skip]
+const OWN_KINDS: [&str; 8] = [
+    "Args", "ConfigMap", "ConfigMapList", "Configuration", "Experiment", "Infrastructure",
+    "PlacementPolicy", "Timeline",
+];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FileKind {
@@ -31,16 +41,21 @@ impl FileKind {
         let mut bytes = Vec::new();
         let file = path.is_file().then(|| File::open(path))?.ok()?;
         skimmed(file).take(START_BYTES).read_to_end(&mut bytes).ok()?;
-        if bytes.len() as u64 == START_BYTES {
-            bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n')?);
-        }
-        let text = decode_text(bytes).ok()?;
-        let first_line: Value = serde_json::from_str(text.lines().next()?).unwrap_or_default();
+        require_text(&bytes).ok()?;
+        let is_long = bytes.len() as u64 == START_BYTES;
+        let start = String::from_utf8_lossy(&bytes);
+        let first_line = start.trim_start_matches(MARK).lines().next()?;
+        let first_line: Value = serde_json::from_str(first_line).unwrap_or_default();
         if first_line["schema"].as_str().is_some_and(|it| it.starts_with("quorate.dev/recording/"))
         {
             return Some(Self::Recording);
         }
 
+        if is_long && has_objects(&start) {
+            return Some(Self::Objects);
+        }
+
+        let text = read_small_file(path).ok()?;
         let documents: Vec<Value> = serde_saphyr::from_multiple(&text).ok()?;
         let mut kinds = documents.iter().filter(|it| !it.is_null()).map(Self::of_document);
         let first = kinds.next()??;
@@ -90,4 +105,12 @@ impl FileKind {
             Self::Recording => "a recording, which the command replay takes",
         }
     }
+}
+
+/// Whether the start of a file shows a dump or manifests, so that it need not be parsed. A preset
+/// also names kinds, but has no metadata.
+fn has_objects(start: &str) -> bool {
+    let is_other = |kind: &str| kind != "List" && !OWN_KINDS.iter().any(|own| kind.ends_with(own));
+    let metadata = start.matches("metadata:").chain(start.matches("\"metadata\""));
+    metadata.count() > 1 && values(start, "kind").any(is_other)
 }

@@ -10,7 +10,7 @@ use serde_path_to_error::Segment;
 
 use super::error::shown;
 use super::{ConfigError, FieldPath};
-use crate::model::yaml_problem_in;
+use crate::model::{type_name, yaml_problem_in};
 
 /// Reads a text with one YAML or JSON document.
 pub(super) fn parse_yaml(text: &str) -> Result<Value, ConfigError> {
@@ -141,7 +141,6 @@ impl Problem {
             }
             Self::Unknown { field, known } => ConfigError::UnknownField {
                 path: path.field(&field),
-                value: shown(&value[&field]),
                 expected: if known.is_empty() { "no field".to_owned() } else { one_of(known) },
             },
             Self::Rejected(reason) => ConfigError::Rejected { path, value: shown(value), reason },
@@ -155,7 +154,7 @@ impl de::Error for Problem {
     }
 
     fn invalid_type(_: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
-        Self::Expected(plain(&expected.to_string()).to_owned())
+        Self::Expected(type_name(&expected.to_string()).to_owned())
     }
 
     fn invalid_value(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
@@ -173,18 +172,4 @@ fn entry<'a>((key, value): (&'a String, &'a Value)) -> (&'a str, Strict<'a>) {
 
 fn one_of(names: &[&str]) -> String {
     format!("one of {}", names.join(", "))
-}
-
-/// Translates type names of serde to those of the file.
-fn plain(expected: &str) -> &str {
-    match expected {
-        "i32" => "an integer of 32 bits",
-        "i64" => "an integer of 64 bits",
-        "u32" => "a non-negative integer of 32 bits",
-        "u64" | "usize" => "a non-negative integer of 64 bits",
-        "f32" | "f64" => "a number",
-        "a sequence" => "a list",
-        "a map" => "a mapping",
-        _ => expected,
-    }
 }

@@ -17,6 +17,8 @@ pub enum ConfigError {
     /// The text is not one YAML document, or a mapping has a key twice.
     #[error("not readable as YAML: {0}")]
     Syntax(String),
+    #[error("the document is not a mapping")]
+    NoMapping,
     /// A value has the wrong type or is not allowed.
     #[error("{path}: {value} is not {expected}")]
     Invalid { path: FieldPath, value: String, expected: String },
@@ -26,9 +28,9 @@ pub enum ConfigError {
     /// A required field is missing.
     #[error("{path}: missing; expected {expected}")]
     Missing { path: FieldPath, expected: String },
-    /// A field is unknown.
-    #[error("{path}: unknown field with value {value}; expected {expected}")]
-    UnknownField { path: FieldPath, value: String, expected: String },
+    /// A field is unknown. The file may be a Secret in the wrong place, so its value is left out.
+    #[error("{path}: unknown field; expected {expected}")]
+    UnknownField { path: FieldPath, expected: String },
     /// A value that must be unique occurs twice.
     #[error("{path}: {value} is already used at {first}; expected a unique value")]
     Duplicate { path: FieldPath, value: String, first: FieldPath },
@@ -46,12 +48,9 @@ impl ConfigError {
         ConfigError::Invalid { path, value: shown(value), expected: expected.to_owned() }
     }
 
-    /// Hides a value that may be a private key, also under a misspelled or misplaced field.
+    /// Hides a value that may be a private key, also under a misplaced field.
     pub(super) fn without_keys(mut self) -> Self {
-        if let Self::Invalid { path, value, .. }
-        | Self::Rejected { path, value, .. }
-        | Self::UnknownField { path, value, .. } = &mut self
-        {
+        if let Self::Invalid { path, value, .. } | Self::Rejected { path, value, .. } = &mut self {
             let text = format!("{path} {value}").to_lowercase();
             if text.contains("tlsconfig") || text.contains("keydata") {
                 *value = "(hidden)".to_owned();

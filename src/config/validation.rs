@@ -20,7 +20,7 @@ use crate::model::is_dns_subdomain;
 pub(super) fn check_version(document: &Value) -> Result<(), ConfigError> {
     let root = FieldPath::root();
     if !document.is_object() {
-        return Err(ConfigError::invalid(root, document, "a mapping"));
+        return Err(ConfigError::NoMapping);
     }
     if document["kind"] == "ConfigMap" {
         let expected = "exactly one readable configuration. To take one out, use `kubectl get \

@@ -8,7 +8,7 @@ use serde::de::Error as _;
 use serde_json::value::RawValue;
 
 use crate::api::decode::from_json;
-use crate::api::{Kind, ObjectChange, ObjectMeta};
+use crate::api::{FieldProblem, Kind, ObjectChange, ObjectMeta};
 use crate::model::{PodKey, Str};
 use crate::watch::{Failure, Page, Request, StreamEvent};
 
@@ -50,7 +50,7 @@ pub(super) type Raw = Box<RawValue>;
 #[error("{object}: {source}")]
 pub(super) struct Unreadable {
     object: PodKey,
-    source: serde_json::Error,
+    source: FieldProblem,
 }
 
 /// Encodes a request of the watch protocol.
@@ -152,7 +152,7 @@ pub(super) fn named(raw: &RawValue) -> ObjectMeta {
 
 impl Unreadable {
     fn new(raw: &RawValue, source: serde_json::Error) -> Self {
-        Self { object: named(raw).key(), source }
+        Self { object: named(raw).key(), source: FieldProblem::new(&source, raw.get()) }
     }
 
     pub(super) fn object(&self) -> &PodKey {
@@ -257,7 +257,7 @@ mod tests {
                 StreamEvent::Error(failure) => format!("error {} {}", failure.code, failure.reason),
             });
             let told = told.unwrap_or_else(|error| error.to_string());
-            assert_eq!(told.split(" at line").next(), Some(expected));
+            assert_eq!(told, expected);
         };
         check(r#"{"type":"ADDED","object":{"metadata":{"name":"a"}}}"#, "upsert a");
         check(r#"{"type":"MODIFIED","object":{"metadata":{"name":"a"}}}"#, "upsert a");
@@ -265,7 +265,7 @@ mod tests {
         let odd = r#"{"metadata":{"name":"a"},"spec":7}"#;
         check(
             &format!(r#"{{"type":"ADDED","object":{odd}}}"#),
-            "/a: invalid type: integer `7`, expected struct NodeSpec",
+            "/a: spec: expected a mapping, found a number",
         );
         check(&format!(r#"{{"type":"DELETED","object":{odd}}}"#), "deleted a");
         check(

@@ -23,7 +23,7 @@ pub enum NotText {
 }
 
 /// The text of a file, without byte order marks. UTF-8 is not copied.
-pub(crate) fn decode_text(bytes: Vec<u8>) -> Result<String, NotText> {
+fn decode_text(bytes: Vec<u8>) -> Result<String, NotText> {
     let mut text = decode_documents(bytes)?;
     // Most texts need no slow pass.
     if text.contains(MARK) {

@@ -18,13 +18,13 @@ mod resources;
 mod selector;
 mod taint;
 mod version;
+mod yaml_problem;
 
 use arcstr::ArcStr;
-pub(crate) use decode::null_as_default;
+pub(crate) use decode::{null_as_default, type_name};
 pub(crate) use duration::GoDuration;
 pub(crate) use encoding::{
-    MARK, NotText, decode_documents, decode_text, has_word, read_limited, read_streamed,
-    require_text, skimmed,
+    MARK, NotText, decode_documents, has_word, read_limited, read_streamed, require_text, skimmed,
 };
 pub use ids::PodKey;
 pub use instant::Instant;
@@ -40,7 +40,7 @@ pub(crate) use node_selector::{
 };
 pub(crate) use page::ManualPage;
 pub(crate) use place::Place;
-pub(crate) use plain::{odd_space_note, plain, quoted, yaml_problem_in};
+pub(crate) use plain::{plain, quoted, without_credentials};
 pub use quantity::Quantity;
 pub(crate) use resources::{
     CPU, DEFAULT_MEMORY_REQUEST, DEFAULT_MILLI_CPU_REQUEST, EPHEMERAL_STORAGE, MEMORY, PODS,
@@ -55,6 +55,7 @@ pub(crate) use taint::{
     first_untolerated,
 };
 pub(crate) use version::{is_newer, is_older, minor_release};
+pub(crate) use yaml_problem::{YamlProblem, yaml_problem_in};
 
 /// An immutable text that is cheap to clone. Names and labels occur many times in a cluster.
 pub type Str = ArcStr;

@@ -3,42 +3,6 @@
 /// The maximum number of characters. Names are shorter.
 const CHARS_MAX: usize = 200;
 
-/// How many lines up to that of an error are searched for its cause.
-const NEAR_LINES: usize = 4;
-
-/// What is wrong with a YAML document, on one line.
-pub(crate) fn yaml_problem(error: &serde_saphyr::Error) -> String {
-    let error = error.without_snippet();
-    let text = error.render_with_formatter(&serde_saphyr::UserMessageFormatter);
-    let lines: Vec<&str> = text.lines().map(str::trim).collect();
-    plain(&lines.join(" "))
-}
-
-/// The same, with a note if an invisible character in `text` is the likely cause.
-pub(crate) fn yaml_problem_in(text: &str, error: &serde_saphyr::Error) -> String {
-    let line = error.location().and_then(|location| usize::try_from(location.line()).ok());
-    yaml_problem(error) + &line.and_then(|line| odd_space_note(text, line, 0)).unwrap_or_default()
-}
-
-/// Names a character that only looks like a space, near the `line` of an error: a parser often
-/// fails a line or two after it. `lines_before` is the number of lines of the file before `text`.
-pub(crate) fn odd_space_note(text: &str, line: usize, lines_before: usize) -> Option<String> {
-    let near = text.lines().zip(1_usize..).take(line).skip(line.saturating_sub(NEAR_LINES));
-    let (c, number) = near
-        .filter_map(|(text, number)| {
-            let code = text.split('#').next().unwrap_or_default();
-            Some((code.chars().find(|c| is_odd_space(*c))?, number))
-        })
-        .last()?;
-    let name = if c == '\u{a0}' { "a no-break space" } else { "an invisible character" };
-    let number = number + lines_before;
-    Some(format!("; line {number} has {name} (U+{:04X}), which is no space in YAML", u32::from(c)))
-}
-
-fn is_odd_space(c: char) -> bool {
-    (c.is_whitespace() && !c.is_ascii()) || matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}')
-}
-
 /// The text for a message. Characters that would move the cursor, change colours or the reading
 /// direction are escaped, and a long text is cut off.
 pub(crate) fn plain(text: &str) -> String {
@@ -62,6 +26,16 @@ pub(crate) fn quoted(text: &str) -> String {
         Some((end, _)) => format!("{:?}…", text.get(..end).unwrap_or_default()),
         None => format!("{text:?}"),
     }
+}
+
+/// A URL without its user, its password and its parameters, of which only the Git revision stays.
+pub(crate) fn without_credentials(url: &str) -> String {
+    let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + "://".len()));
+    let (address, query) = rest.split_once('?').unwrap_or((rest, ""));
+    let address =
+        if scheme.is_empty() { address } else { address.rsplit('@').next().unwrap_or("") };
+    let revision = query.split('&').find(|it| it.starts_with("ref=") || it.starts_with("version="));
+    format!("{scheme}{address}{}", revision.map(|it| format!("?{it}")).unwrap_or_default())
 }
 
 #[cfg(test)]

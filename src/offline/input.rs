@@ -13,7 +13,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use self::bundles::{Bundles, has_custom_resources, implied_kind};
 pub(crate) use self::files::{Files, read_files};
 pub(crate) use self::manifests::{ManifestOptions, read_manifests};
-use self::sources::{Opened, is_bulk, is_hidden, list_files};
+use self::sources::{Opened, file_has_word, is_bulk, is_hidden, list_files};
 use crate::api::decode::{Conflict, DecodeError, DumpFile, Objects, decode_dump};
 use crate::model::{NotText, Str, all_of, counted, read_limited};
 
@@ -342,7 +342,9 @@ impl Content {
             {
                 let may_matter = opened.mentions("kind") || implied_kind(path).is_some();
                 match opened.text(path) {
-                    Err(error @ InputError::NotText { .. }) if !may_matter => {
+                    Err(error @ InputError::NotText { .. })
+                        if !may_matter && !file_has_word(path, "kind") =>
+                    {
                         Ok(Self::Binary(error))
                     }
                     text => Self::of(path, &text?, false),

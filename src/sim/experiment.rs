@@ -286,6 +286,9 @@ pub(super) fn parse_document<T: DeserializeOwned>(
         let reason = yaml_problem_in(text, &error);
         ExperimentError::Syntax { path: path.clone(), reason }
     })?;
+    if !document.is_object() {
+        return Err(ExperimentError::Field { path, source: config::ConfigError::NoMapping });
+    }
     config::decode(&document, &FieldPath::root())
         .map_err(|source| ExperimentError::Field { path, source })
 }

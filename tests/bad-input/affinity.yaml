@@ -57,10 +57,10 @@
   expect: { unschedulable: "didn't match Pod's node affinity/selector" }
 - name: operators that are numbers
   required: [{ key: zone, operator: 7 }]
-  expect: { refused: { field: "matchExpressions[0].operator", value: "7" } }
+  expect: { refused: { field: "matchExpressions[0].operator", value: found a number } }
 - name: a node selector that is a list
   spec: { nodeSelector: [zone] }
-  expect: { refused: { field: spec.nodeSelector, value: sequence } }
+  expect: { refused: { field: spec.nodeSelector, value: found a list } }
 - name: a node selector of nobody
   spec: { nodeSelector: { zone: nowhere } }
   expect: { unschedulable: "didn't match Pod's node affinity/selector" }
@@ -90,7 +90,7 @@
     affinity:
       nodeAffinity:
         preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 2147483648, preference: {} }]
-  expect: { refused: { field: "[0].weight", value: "2147483648" } }
+  expect: { refused: { field: "[0].weight", value: expected an integer of 32 bits } }
 - name: ten thousand preferred terms
   generate: many-preferred-terms
   expect: { unschedulable: spec.affinity.nodeAffinity }
@@ -153,10 +153,10 @@
   expect: { unschedulable: spec.affinity.podAntiAffinity }
 - name: affinity that is a list
   spec: { affinity: [] }
-  expect: { refused: { field: spec.affinity, value: sequence } }
+  expect: { refused: { field: spec.affinity, value: found a list } }
 - name: affinity that is a text
   spec: { affinity: near }
-  expect: { refused: { field: spec.affinity, value: near } }
+  expect: { refused: { field: spec.affinity, value: found a string } }
 - name: ten thousand tolerations
   generate: many-tolerations
   expect: { unschedulable: spec.tolerations }

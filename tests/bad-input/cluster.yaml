@@ -50,7 +50,7 @@
   expect: { refused: { field: "spec.taints[0]", value: "null" } }
 - name: a node that is cordoned by a text
   node: { spec: { unschedulable: "yes" } }
-  expect: { refused: { field: spec.unschedulable, value: "yes" } }
+  expect: { refused: { field: spec.unschedulable, value: found a string } }
 - name: a namespace that is a pod
   objects: [{ apiVersion: v1, kind: Namespace, metadata: { name: db }, spec: { containers: [] } }]
   expect: schedules
@@ -59,7 +59,7 @@
   expect: schedules
 - name: a kind that is a number
   objects: [{ apiVersion: v1, kind: 7, metadata: { name: w } }]
-  expect: { refused: { field: kind, value: "7" } }
+  expect: { refused: { field: kind, value: found a number } }
 - name: an object without a kind
   objects: [{ apiVersion: v1, metadata: { name: w } }]
   expect: { refused: { field: kind, value: missing } }
@@ -77,13 +77,13 @@
   expect: { refused: { field: document 1, value: a number } }
 - name: a page of HTML
   text: "<html><body>503 Service Unavailable</body></html>"
-  expect: { refused: { field: document 1, value: a text } }
+  expect: { refused: { field: document 1, value: found a string } }
 - name: a million brackets
   generate: deep-json
   expect: { refused: { field: document 1, value: line 1 } }
 - name: a spec as deep as the sea
   generate: deep-spec
-  expect: { refused: { field: spec, value: sequence } }
+  expect: { refused: { field: spec, value: found a list } }
 - name: a YAML of deep lists
   generate: deep-yaml
   expect: { refused: { field: document 1, value: "line" } }
@@ -95,7 +95,7 @@
   expect: { refused: { field: document 1, value: "" } }
 - name: a list whose items are a text
   text: '{"apiVersion":"v1","kind":"List","items":"none"}'
-  expect: { refused: { field: items, value: none } }
+  expect: { refused: { field: items, value: found a string } }
 - name: a list with a hole
   text: '{"apiVersion":"v1","kind":"List","items":[null]}'
   expect: { refused: { field: "items[0]", value: "null" } }

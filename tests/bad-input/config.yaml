@@ -1,7 +1,7 @@
 # Configurations and experiments.
 - name: an unknown field of the configuration
   config: "paralelism: 3"
-  expect: { refused: { field: paralelism, value: "3" } }
+  expect: { refused: { field: paralelism, value: unknown field } }
 - name: a plugin twice
   config: "profiles: [{ plugins: { filter: { enabled: [{ name: NodeAffinity }, { name: NodeAffinity }] } } }]"
   expect: { refused: { field: "filter.enabled[1].name", value: NodeAffinity } }
@@ -19,10 +19,10 @@
   expect: { refused: { field: "score.enabled[0].weight", value: "9999999999" } }
 - name: an empty configuration
   rawConfig: ""
-  expect: { refused: { field: the document, value: "null" } }
+  expect: { refused: { field: the document, value: not a mapping } }
 - name: a configuration that is a list
   rawConfig: "[]"
-  expect: { refused: { field: the document, value: "[]" } }
+  expect: { refused: { field: the document, value: not a mapping } }
 - name: a configuration of another version
   rawConfig: "apiVersion: quorate.dev/v9\nkind: SchedulerConfiguration\n"
   expect: { refused: { field: apiVersion, value: quorate.dev/v9 } }

@@ -67,10 +67,10 @@
   expect: schedules
 - name: replicas beyond 32 bits
   workload: { kind: StatefulSet, replicas: 2147483648 }
-  expect: { refused: { field: spec.replicas, value: "2147483648" } }
+  expect: { refused: { field: spec.replicas, value: expected an integer of 32 bits } }
 - name: replicas that are a text
   workload: { kind: StatefulSet, replicas: three }
-  expect: { refused: { field: spec.replicas, value: three } }
+  expect: { refused: { field: spec.replicas, value: found a string } }
 - name: replicas that are null
   workload: { kind: StatefulSet, replicas: null }
   expect: schedules

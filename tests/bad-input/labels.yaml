@@ -34,13 +34,13 @@
   expect: { refused: { field: not UTF-8, value: byte } }
 - name: a number for a value
   metadata: { labels: { app: 7 } }
-  expect: { refused: { field: metadata.labels.app, value: "7" } }
+  expect: { refused: { field: metadata.labels.app, value: found a number } }
 - name: a truth value for a value
   metadata: { labels: { app: true } }
-  expect: { refused: { field: metadata.labels.app, value: "true" } }
+  expect: { refused: { field: metadata.labels.app, value: found a boolean } }
 - name: a list for a value
   metadata: { labels: { app: [a] } }
-  expect: { refused: { field: metadata.labels.app, value: sequence } }
+  expect: { refused: { field: metadata.labels.app, value: found a list } }
 - name: a value that is null
   text: |
     { "apiVersion": "v1", "kind": "Pod", "metadata": { "name": "odd", "namespace": "db",
@@ -48,7 +48,7 @@
   expect: schedules
 - name: labels that are a list
   metadata: { labels: [app] }
-  expect: { refused: { field: metadata.labels, value: sequence } }
+  expect: { refused: { field: metadata.labels, value: found a list } }
 - name: labels that are null
   metadata: { labels: null }
   expect: schedules
@@ -62,7 +62,7 @@
     apiVersion: v1
     kind: Pod
     metadata: { name: odd, labels: { app: a, app: b } }
-  expect: { refused: { field: line 3, value: app } }
+  expect: { refused: { field: line 3, value: duplicate key } }
 - name: one field twice
   text: '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"odd","name":"even"}}'
   expect: { refused: { field: metadata, value: name } }
@@ -86,7 +86,7 @@
   expect: { refused: { field: metadata.name, value: missing } }
 - name: a name that is a number
   metadata: { name: 7 }
-  expect: { refused: { field: metadata.name, value: "7" } }
+  expect: { refused: { field: metadata.name, value: found a number } }
 - name: a namespace that does not exist
   metadata: { namespace: nowhere }
   expect: schedules

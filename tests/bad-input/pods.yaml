@@ -60,10 +60,10 @@
   expect: schedules
 - name: a priority beyond 32 bits
   spec: { priority: 2147483648 }
-  expect: { refused: { field: spec.priority, value: "2147483648" } }
+  expect: { refused: { field: spec.priority, value: expected an integer of 32 bits } }
 - name: a priority that is a text
   spec: { priority: high }
-  expect: { refused: { field: spec.priority, value: high } }
+  expect: { refused: { field: spec.priority, value: found a string } }
 - name: a creation time that is null
   metadata: { creationTimestamp: null }
   expect: schedules
@@ -72,13 +72,13 @@
   expect: schedules
 - name: a creation after the end of time
   metadata: { creationTimestamp: "99999-01-01T00:00:00Z" }
-  expect: { refused: { field: metadata.creationTimestamp, value: 99999-01-01 } }
+  expect: { refused: { field: metadata.creationTimestamp, value: expected a time } }
 - name: a creation on the thirtieth of February
   metadata: { creationTimestamp: "2026-02-30T00:00:00Z" }
-  expect: { refused: { field: metadata.creationTimestamp, value: 2026-02-30 } }
+  expect: { refused: { field: metadata.creationTimestamp, value: expected a time } }
 - name: a creation that is a number
   metadata: { creationTimestamp: 1700000000 }
-  expect: { refused: { field: metadata.creationTimestamp, value: "1700000000" } }
+  expect: { refused: { field: metadata.creationTimestamp, value: found a number } }
 - name: a resource version that is no number
   metadata: { resourceVersion: newest }
   expect: schedules
@@ -87,20 +87,20 @@
   expect: schedules
 - name: a generation beyond 64 bits
   metadata: { generation: 9223372036854775808 }
-  expect: { refused: { field: metadata.generation, value: "9223372036854775808" } }
+  expect: { refused: { field: metadata.generation, value: expected an integer of 64 bits } }
 - name: a pod without a spec
   spec: null
   expect: schedules
   watched: ignored
 - name: a spec that is a list
   pod: { spec: [] }
-  expect: { refused: { field: spec, value: sequence } }
+  expect: { refused: { field: spec, value: found a list } }
 - name: metadata that is a text
   pod: { metadata: odd }
   expect: { refused: { field: metadata, value: odd } }
 - name: a status that is a text
   status: running
-  expect: { refused: { field: status, value: running } }
+  expect: { refused: { field: status, value: found a string } }
 - name: a claim that is not there
   spec: { volumes: [{ name: d, persistentVolumeClaim: { claimName: absent } }] }
   expect: { unschedulable: ersistent }

@@ -130,10 +130,10 @@
   expect: { unschedulable: Insufficient memory }
 - name: a truth value
   requests: { cpu: true }
-  expect: { refused: { field: requests.cpu, value: "`true`" } }
+  expect: { refused: { field: requests.cpu, value: found a boolean } }
 - name: a list of amounts
   requests: { cpu: ["1"] }
-  expect: { refused: { field: requests.cpu, value: sequence } }
+  expect: { refused: { field: requests.cpu, value: found a list } }
 - name: a map of amounts
   requests: { cpu: { value: "1" } }
   expect: { refused: { field: requests.cpu, value: map } }

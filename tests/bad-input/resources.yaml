@@ -41,7 +41,7 @@
   expect: { refused: { field: status.allocatable.cpu, value: '"many"' } }
 - name: amounts of a node that are a list
   node: { status: { allocatable: ["4"] } }
-  expect: { refused: { field: status.allocatable, value: sequence } }
+  expect: { refused: { field: status.allocatable, value: found a list } }
 - name: no requests at all
   requests: null
   expect: schedules
@@ -56,7 +56,7 @@
   expect: { refused: { field: "spec.containers[0]", value: "null" } }
 - name: a container that is a text
   spec: { containers: [nginx] }
-  expect: { refused: { field: "spec.containers[0]", value: nginx } }
+  expect: { refused: { field: "spec.containers[0]", value: found a string } }
 - name: limits without requests
   spec: { containers: [{ name: c, resources: { limits: { cpu: "1" } } }] }
   expect: schedules
@@ -157,7 +157,7 @@
   expect: schedules
 - name: a host port of more than 32 bits
   spec: { containers: [{ name: c, ports: [{ hostPort: 4294967296 }] }] }
-  expect: { refused: { field: "ports[0].hostPort", value: "4294967296" } }
+  expect: { refused: { field: "ports[0].hostPort", value: expected an integer of 32 bits } }
 - name: ten thousand host ports
   generate: many-ports
   expect: { unschedulable: "spec.containers: the pod needs about" }

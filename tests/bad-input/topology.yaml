@@ -28,10 +28,10 @@
   expect: { unschedulable: didn't match pod topology spread constraints }
 - name: a skew beyond 32 bits
   spread: [{ maxSkew: 2147483648, topologyKey: zone, whenUnsatisfiable: DoNotSchedule }]
-  expect: { refused: { field: "spec.topologySpreadConstraints[0].maxSkew", value: "2147483648" } }
+  expect: { refused: { field: "spec.topologySpreadConstraints[0].maxSkew", value: expected an integer of 32 bits } }
 - name: a skew that is a fraction
   spread: [{ maxSkew: 1.5, topologyKey: zone, whenUnsatisfiable: DoNotSchedule }]
-  expect: { refused: { field: "spec.topologySpreadConstraints[0].maxSkew", value: "1.5" } }
+  expect: { refused: { field: "spec.topologySpreadConstraints[0].maxSkew", value: found a fraction } }
 - name: more domains wanted than there can be
   metadata: { labels: { app: odd } }
   spread: [{ maxSkew: 1, minDomains: 2147483647, topologyKey: zone, whenUnsatisfiable: DoNotSchedule, labelSelector: { matchLabels: { app: placed } } }]

@@ -13,7 +13,7 @@
   expect: { refused: { field: metadata.name, value: missing } }
 - name: a claim whose access modes are a text
   objects: [{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: c, namespace: db }, spec: { accessModes: ReadWriteOnce } }]
-  expect: { refused: { field: spec.accessModes, value: ReadWriteOnce } }
+  expect: { refused: { field: spec.accessModes, value: found a string } }
 - name: a claim whose selector cannot be read
   objects: [{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: c, namespace: db }, spec: { selector: { matchExpressions: [{ key: a, operator: Near }] } } }]
   expect: schedules
@@ -62,7 +62,7 @@
   expect: schedules
 - name: a volume whose claim is a text
   objects: [{ apiVersion: v1, kind: PersistentVolume, metadata: { name: v }, spec: { claimRef: db/c } }]
-  expect: { refused: { field: spec.claimRef, value: db/c } }
+  expect: { refused: { field: spec.claimRef, value: found a string } }
 - name: two claims that have one volume
   objects:
     - { apiVersion: v1, kind: PersistentVolume, metadata: { name: v }, spec: { capacity: { storage: 1Gi } } }
@@ -74,7 +74,7 @@
   expect: schedules
 - name: a class whose provisioner is a number
   objects: [{ apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: { name: s }, provisioner: 7 }]
-  expect: { refused: { field: provisioner, value: "7" } }
+  expect: { refused: { field: provisioner, value: found a number } }
 - name: a class of ten thousand topologies
   generate: many-topologies
   expect: schedules
@@ -88,7 +88,7 @@
   expect: schedules
 - name: a driver that takes more volumes than can be counted
   objects: [{ apiVersion: storage.k8s.io/v1, kind: CSINode, metadata: { name: n0 }, spec: { drivers: [{ name: d, allocatable: { count: 2147483648 } }] } }]
-  expect: { refused: { field: "spec.drivers[0].allocatable.count", value: "2147483648" } }
+  expect: { refused: { field: "spec.drivers[0].allocatable.count", value: expected an integer of 32 bits } }
 - name: one driver twice on a node
   objects: [{ apiVersion: storage.k8s.io/v1, kind: CSINode, metadata: { name: n0 }, spec: { drivers: [{ name: d, allocatable: { count: 0 } }, { name: d, allocatable: { count: 9 } }] } }]
   expect: schedules

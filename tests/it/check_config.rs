@@ -36,7 +36,7 @@ fn the_profile_of_kube_scheduler_gets_a_warning_unless_both_share_a_lease() {
 fn bad_input_ends_with_2_and_one_line_that_names_file_field_and_value() {
     let head = "apiVersion: quorate.dev/v1alpha1\nkind: SchedulerConfiguration\n";
     let cases = [
-        ("unknown-field", "paralelism: 3", "paralelism: unknown field with value 3"),
+        ("unknown-field", "paralelism: 3", "paralelism: unknown field"),
         (
             "weight",
             "profiles: [{plugins: {score: {enabled: [{name: NodeAffinity, weight: -1}]}}}]",
@@ -51,6 +51,11 @@ fn bad_input_ends_with_2_and_one_line_that_names_file_field_and_value() {
             "extenders",
             "extenders: [{bindVerb: bind}]",
             "extenders[0].bindVerb: \"bind\" is not supported",
+        ),
+        (
+            "infrastructure",
+            "infrastructure: {domains: 5}",
+            "infrastructure.domains: 5 is not a list",
         ),
         ("syntax", "profiles: [", "not readable as YAML: "),
     ];

@@ -61,6 +61,7 @@ mod exit_codes;
 mod extension;
 mod faults;
 mod fix;
+mod free_text;
 mod gallery;
 #[cfg(feature = "kubernetes")]
 mod holds;
@@ -123,4 +124,5 @@ mod user_text;
 mod volumes;
 mod walk_through;
 mod what_if;
+mod whole_input;
 mod why;

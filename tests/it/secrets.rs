@@ -1,6 +1,7 @@
 //! Errors, logs and recordings contain no secrets.
 
 use std::fs::{self, Permissions};
+use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -8,10 +9,10 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::command::quorate;
+use crate::command::{Answer, quorate};
 use crate::control_plane::{ADMIN, Process, Signal, borrow, node, pod, programs};
+use crate::free_text::{SECRET, malformed, objects};
 
-const SECRET: &str = "invented-password";
 const SOON: Duration = Duration::from_secs(60);
 
 fn file(name: &str) -> PathBuf {
@@ -103,6 +104,83 @@ fn a_proxy_is_named_without_its_password() {
 fn an_invalid_kubeconfig_is_not_quoted() {
     let config = json!({"users": [{"name": "c", "user": {"exec": {"env": SECRET}}}]});
     check("invalid", &config, "invalid at line");
+}
+
+/// The kubeconfig of an API server that lists these objects, which a real one may refuse to store.
+/// A streaming list has the same objects, and then stays silent.
+fn serving(name: &str, objects: Vec<Value>) -> PathBuf {
+    let (server, address) = listen();
+    std::thread::spawn(move || {
+        let mut watches = Vec::new();
+        for mut client in server.incoming().flatten() {
+            let lines = BufReader::new(&client).lines().map_while(Result::ok);
+            let request = lines.take_while(|line| !line.is_empty()).collect::<String>();
+            let is_asked = |it: &&Value| {
+                let kind = it["kind"].as_str().unwrap_or("?").to_lowercase();
+                request.contains(&format!("/{kind}s?"))
+            };
+            let items = Vec::from_iter(objects.iter().filter(is_asked));
+            _ = write!(client, "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n");
+            if request.contains("watch=true") {
+                let end = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {
+                    "resourceVersion": "1", "annotations": {"k8s.io/initial-events-end": "true"},
+                }});
+                for (event, object) in
+                    items.iter().map(|it| ("ADDED", *it)).chain([("BOOKMARK", &end)])
+                {
+                    _ = writeln!(client, r#"{{"type": "{event}", "object": {object}}}"#);
+                }
+                watches.push(client);
+            } else {
+                let metadata = json!({"resourceVersion": "1"});
+                _ = write!(
+                    client,
+                    "{}",
+                    json!({"kind": "List", "metadata": metadata, "items": items, "groups": []})
+                );
+            }
+        }
+    });
+    let path = file(name);
+    let config = kubeconfig(&address, r#"echo '{"status": {"token": "t"}}'"#);
+    fs::write(&path, config.to_string()).unwrap();
+    path
+}
+
+#[test]
+fn a_live_dump_and_its_errors_have_no_free_text() {
+    let dump = |objects| {
+        let kubeconfig = serving("listed", objects);
+        let answer =
+            Answer::or_refusal(programs::quorate().arg("dump").env("KUBECONFIG", kubeconfig));
+        assert!(!format!("{answer:?}").contains(SECRET), "{answer}");
+        answer
+    };
+    dump(objects()).exits(0).says("cache-0");
+    let pod = json!({"kind": "Pod", "metadata": {"name": "a"}, "spec": {"containers": SECRET}});
+    dump(vec![pod]).exits(2).says("spec.containers: expected a list, found a string");
+}
+
+#[test]
+fn the_log_and_the_recording_of_malformed_objects_have_no_free_text() {
+    let mut all = Vec::from_iter(objects().iter().flat_map(malformed));
+    all.extend(objects());
+    let kubeconfig = serving("watched", all);
+    let recording = file("watched.recording");
+    let mut command = programs::quorate();
+    command.args(["run", "--http-port=0", "--leader-elect=false", "--log-level=trace"]);
+    command.arg("--kubeconfig").arg(kubeconfig).arg("--record").arg(&recording);
+    let mut daemon = Process::start("quorate", command, file("watched.log"));
+
+    daemon.wait_for_line("spec.containers[0].args: expected a list, found a string", SOON);
+    daemon.wait_for_line("All kinds are listed", SOON);
+    daemon.end(Signal::Term);
+
+    let recorded = fs::read_to_string(recording).unwrap();
+    assert!(recorded.contains("cache-0"));
+    let log = daemon.lines();
+    let mut lines = log.iter().map(String::as_str).chain(recorded.lines());
+    assert_eq!(lines.find(|line| line.contains(SECRET)), None);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::error::{DecodeError, TextLocation};
-use super::pieces::{self, Piece};
+use super::pieces::{self, Piece, SkippedLine};
 use super::yaml::has_more_than_marks;
 use crate::model::Place;
 
@@ -16,6 +16,8 @@ pub(crate) struct Document<'a> {
     /// For an item of a list, that of the whole list.
     pub text: &'a str,
     pub value: Result<Value, DecodeError>,
+    /// Whether it is JSON that ends too early.
+    pub is_cut_off: bool,
     /// The line in the file at which `text` starts.
     first_line: usize,
     /// The line in the file of its first field.
@@ -40,7 +42,7 @@ impl Lines<'_> {
 }
 
 /// The items of a `List` count as documents. Also returns the lines that belong to none.
-pub(crate) fn documents(text: &str) -> (Vec<Document<'_>>, Vec<(usize, &str)>) {
+pub(crate) fn documents(text: &str) -> (Vec<Document<'_>>, Vec<SkippedLine>) {
     let mut found = Vec::new();
     let mut messages = Vec::new();
     let mut count = 0;
@@ -50,17 +52,15 @@ pub(crate) fn documents(text: &str) -> (Vec<Document<'_>>, Vec<(usize, &str)>) {
         let parse = |json: &[u8]| {
             serde_json::from_slice(json).map_err(|error| DecodeError::json(place.clone(), &error))
         };
+        let is_cut_off = matches!(&piece, Piece::Broken { error, .. } if error.is_eof());
         let (text, value): (&str, Result<Value, _>) = match piece {
             Piece::Json(json) => (json, parse(json.as_bytes())),
-            Piece::Yaml(yaml) => {
-                let json = yaml.to_json().map_err(|error| error.at(place.clone()));
-                (yaml.text(), json.and_then(|json| parse(&json)))
-            }
+            Piece::Yaml(yaml) => (yaml.text(), yaml.to_json(&place).and_then(|json| parse(&json))),
             Piece::Broken { text, lines_before, error } => {
                 (text, Err(DecodeError::json(place.clone(), &error).after(lines_before)))
             }
-            Piece::Message { number, text } => {
-                messages.push((number, text));
+            Piece::Message(line) => {
+                messages.push(line);
                 continue;
             }
         };
@@ -68,7 +68,7 @@ pub(crate) fn documents(text: &str) -> (Vec<Document<'_>>, Vec<(usize, &str)>) {
 
         let first_line = lines.of(text);
         let line = first_line + text.lines().position(has_more_than_marks).unwrap_or(0);
-        let mut document = Document { place, text, value, first_line, line };
+        let mut document = Document { place, text, value, is_cut_off, first_line, line };
         let list = document.value.as_mut().ok().filter(|list| list["kind"] == "List");
         match list.and_then(|list| list["items"].as_array_mut()).map(std::mem::take) {
             Some(items) => {
@@ -144,7 +144,7 @@ impl Document<'_> {
             }
         };
         has("apiVersion")
-            || (has("kind") && (has("metadata") || has("spec")))
+            || (has("kind") && (has("metadata") || has("spec") || self.is_cut_off))
             || (has("metadata") && has("spec"))
     }
 

@@ -2,15 +2,16 @@
 //! pod, node or policy is still an error, because the result would be wrong without it.
 
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::error::{DecodeError, TextLocation};
+use super::own_kinds::{has_own_object, is_own_version};
 use super::pieces::{self, Piece};
 use super::{EXPORT, ItemKind, List, Objects, add_export, add_object, group_of, items, object};
 use crate::api::admission::AdmissionRule;
 use crate::api::{Kind, Need};
-use crate::model::quoted;
 
 /// Rancher's support bundles have this in place of an empty list.
 const NULL_AS_TEXT: &str = "\"null\"";
@@ -43,6 +44,8 @@ struct Shape<'a> {
     metadata: Value,
     #[serde(borrow)]
     items: Option<&'a RawValue>,
+    /// A preset has these, and no kind.
+    parts: Option<IgnoredAny>,
 }
 
 /// `implied` is the kind that the name of the file shows. Support bundles leave it out of objects.
@@ -52,11 +55,12 @@ pub(crate) fn decode_dump(text: &str, implied: Option<Kind>) -> Result<DumpFile,
         return Ok(DumpFile { objects, ..DumpFile::default() });
     }
 
+    pieces::require_one_encoding(text)?;
     let file = DumpFile { objects: Objects::with_copies(), ..DumpFile::default() };
     let mut decoder = Decoder { file, implied };
     let mut documents = 0;
     for piece in pieces::split(text) {
-        documents += usize::from(!matches!(piece, Piece::Message { .. }));
+        documents += usize::from(!matches!(piece, Piece::Message(_)));
         decoder.add_piece(piece, TextLocation::of_document(documents))?;
     }
     Ok(decoder.file)
@@ -84,7 +88,14 @@ impl DumpFile {
         let foreign = self.foreign.clone().map(|place| DecodeError::KindMissing { place });
         let lost =
             if self.objects.is_empty() { self.skipped.first().cloned().or(foreign) } else { None };
-        self.malformed.clone().or(lost).map_or(Ok(()), Err)
+        self.malformed.clone().or(self.objects.unused.clone()).or(lost).map_or(Ok(()), Err)
+    }
+}
+
+impl Shape<'_> {
+    /// Whether it is written for Quorate.
+    fn is_own(&self) -> bool {
+        self.api_version.as_str().map_or(self.parts.is_some(), is_own_version)
     }
 }
 
@@ -92,12 +103,12 @@ impl Decoder {
     fn add_piece(&mut self, piece: Piece<'_>, place: TextLocation) -> Result<(), DecodeError> {
         match piece {
             Piece::Json(json) => self.add_document(json, place),
-            Piece::Yaml(document) => match document.to_json() {
+            Piece::Yaml(document) => match document.to_json(&place) {
                 Ok(json) => self.add_document(&String::from_utf8_lossy(&json), place),
-                Err(error) => self.skip_unless_needed(document.text(), error.at(place)),
+                Err(error) => self.skip_unless_needed(document.text(), error),
             },
-            Piece::Message { number, text } => {
-                self.file.warnings.push(format!("skipped line {number}: {}", quoted(text)));
+            Piece::Message(line) => {
+                self.file.warnings.push(line.to_string());
                 Ok(())
             }
             Piece::Broken { text, lines_before, error } => {
@@ -114,8 +125,15 @@ impl Decoder {
             self.file.malformed = Some(error.clone());
         }
         self.file.objects.gaps.add_unparsed(text);
-        self.file.skipped.push(error);
+        self.skip(text, error);
         Ok(())
+    }
+
+    fn skip(&mut self, text: &str, error: DecodeError) {
+        if has_own_object(text) {
+            self.file.objects.unused.get_or_insert_with(|| error.clone());
+        }
+        self.file.skipped.push(error);
     }
 
     fn add_document(&mut self, json: &str, place: TextLocation) -> Result<(), DecodeError> {
@@ -157,6 +175,10 @@ impl Decoder {
             }
             Some(_) => Ok(()),
             None => {
+                if shape.is_own() {
+                    let error = DecodeError::KindMissing { place: place.clone() };
+                    self.file.objects.unused.get_or_insert(error);
+                }
                 self.file.foreign.get_or_insert(place);
                 Ok(())
             }
@@ -174,7 +196,7 @@ impl Decoder {
         for (index, item) in items.into_iter().enumerate() {
             let Ok(shape) = object::<Shape<'_>>(item.get(), place) else { continue };
             let place = place.item("items", index);
-            if shape.items.is_some() && shape.kind.is_string() {
+            if (shape.items.is_some() && shape.kind.is_string()) || shape.is_own() {
                 self.add_document(item.get(), place)?;
             } else if shape.metadata.is_object()
                 && (shape.kind.is_string() || self.implied.is_some())
@@ -217,8 +239,8 @@ impl Decoder {
         let shape: Shape<'_> = serde_json::from_str(json).unwrap_or_default();
         let kind = shape.kind.as_str().or(item_kind.map(|implied| implied.kind));
         match error {
-            DecodeError::NotAnObject { .. } => self.file.skipped.push(error),
-            _ if kind.is_some_and(|kind| !is_needed(kind)) => self.file.skipped.push(error),
+            DecodeError::NotAnObject { .. } => self.skip(json, error),
+            _ if kind.is_some_and(|kind| !is_needed(kind)) => self.skip(json, error),
             _ => return Err(error),
         }
         Ok(())

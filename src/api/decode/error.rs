@@ -14,6 +14,8 @@ pub enum DecodeError {
     Syntax { place: TextLocation, line: usize, column: usize, problem: String },
     #[error("{place}: expected a Kubernetes object, found {found}")]
     NotAnObject { place: TextLocation, found: &'static str },
+    #[error("objects in UTF-8 were appended to UTF-16: write the whole file in one encoding")]
+    MixedEncodings,
     #[error("{place}: kind is missing")]
     KindMissing { place: TextLocation },
     #[error("{place}: a {kind} inside a list is not supported")]
@@ -95,7 +97,7 @@ impl TextLocation {
 }
 
 impl FieldProblem {
-    pub(super) fn new(error: &serde_json::Error, text: &str) -> Self {
+    pub(crate) fn new(error: &serde_json::Error, text: &str) -> Self {
         Self { path: path_of(error, text), problem: json_problem(error) }
     }
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use crate::api::meta::is_custom;
 use crate::api::operators::OperatorBudgets;
-use crate::model::{Place, PodKey, Str};
+use crate::model::{Place, PodKey, Str, without_credentials};
 
 /// If one text has more pairs of an API group and a namespace, it counts for all namespaces.
 const UNPARSED_MAX: usize = 10_000;
@@ -105,7 +105,7 @@ pub(crate) fn object_name(kind: &str, namespace: &str, name: &str) -> String {
 }
 
 /// The words that follow `KEY:` in YAML, or `"KEY":` in JSON.
-fn values<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
+pub(crate) fn values<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
     let is_padding = |c: char| matches!(c, '"' | '\'' | ' ');
     let is_end = |c: char| !c.is_ascii_alphanumeric() && !"./-".contains(c);
     text.split(key).skip(1).filter_map(move |after| {
@@ -169,8 +169,9 @@ impl InputGaps {
         }
     }
 
+    /// `name` can be the URL of a remote kustomization.
     pub(crate) fn add_chart(&mut self, name: &str, place: Place, renderer: Renderer) {
-        self.charts.entry(name.to_owned()).or_default().push(place);
+        self.charts.entry(without_credentials(name)).or_default().push(place);
         self.renderers.insert(renderer);
     }
 

@@ -85,6 +85,10 @@ impl ItemList {
         loop {
             let place = TextLocation::of_document(1).item(ITEMS, part.items);
             let length = add_object(&mut part.objects, rest, place, item_kind).ok()?;
+            // It may be an error, whose place only the caller knows.
+            if part.objects.unused.is_some() {
+                return None;
+            }
             part.items += 1;
             let after = after_space(rest.get(length..)?);
             let Some(next) = after.strip_prefix(',') else {

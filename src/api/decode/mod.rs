@@ -18,6 +18,7 @@ mod scalars;
 mod strict;
 #[cfg(test)]
 mod tests;
+mod unquoted;
 mod yaml;
 
 use std::collections::BTreeMap;
@@ -30,12 +31,14 @@ use serde_json::value::RawValue;
 pub(crate) use documents::{Document, documents, has_variable};
 pub(crate) use dump::{DumpFile, decode_document, decode_dump};
 pub(crate) use error::{DecodeError, FieldProblem, TextLocation};
-pub(crate) use gaps::{BrokenWorkload, Environment, InputGaps, Overlaid, Renderer, object_name};
+pub(crate) use gaps::{
+    BrokenWorkload, Environment, InputGaps, Overlaid, Renderer, object_name, values,
+};
 pub(crate) use items::{ItemList, ListPart, Seam};
 pub(crate) use objects::Conflict;
 pub use objects::Objects;
-pub(crate) use own_kinds::DumpInfo;
-pub(crate) use pieces::blank_logs;
+pub(crate) use own_kinds::{DumpInfo, has_own_object};
+pub(crate) use pieces::{blank_logs, require_one_encoding};
 use strict::Strictly;
 pub(crate) use yaml::is_malformed;
 
@@ -99,7 +102,7 @@ pub fn decode(text: &str, format: Format) -> Result<Objects, DecodeError> {
         Format::Yaml => {
             for (index, document) in yaml::documents(text).into_iter().enumerate() {
                 let place = TextLocation::of_document(index + 1);
-                let json = document.to_json().map_err(|error| error.at(place.clone()))?;
+                let json = document.to_json(&place)?;
                 let json: Result<&RawValue, _> = serde_json::from_slice(&json);
                 let json = json.map_err(|error| DecodeError::json(place.clone(), &error))?;
                 add_document(&mut objects, json.get(), place)?;
@@ -288,9 +291,9 @@ fn object<'a, T: Deserialize<'a>>(text: &'a str, place: &TextLocation) -> Result
             return read.map(|(object, _)| object);
         }
         Some(b'[') => "a list",
-        Some(b'"') => "a text",
+        Some(b'"') => "a string",
         Some(b'n') => "null",
-        Some(b't' | b'f') => "a truth value",
+        Some(b't' | b'f') => "a boolean",
         _ => "a number",
     };
     Err(DecodeError::NotAnObject { place: place.clone(), found })

@@ -12,7 +12,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::error::{DecodeError, FieldProblem, ObjectName, TextLocation};
 use super::gaps::InputGaps;
-use super::own_kinds::{self, DumpInfo, StoredAnswers};
+use super::own_kinds::{self, DumpInfo, StoredAnswers, UnreadKind};
 use super::{copies, to_value, typed};
 use crate::api::admission::AdmissionRule;
 use crate::api::answer::Answer;
@@ -170,19 +170,12 @@ impl Objects {
         let (text, length): (&RawValue, usize) =
             typed(text).map_err(|problem| problem.at(place.clone(), None))?;
         if group == Some(own_kinds::GROUP) && kind == DumpInfo::KIND {
-            self.dump = Some(serde_json::from_str(text.get()).unwrap_or_default());
-            match serde_json::from_str::<StoredAnswers>(text.get()) {
-                Ok(stored) => self.answers.extend(stored.answers),
-                Err(error) => self.mistakes.push(format!("ignored DumpInfo: answers: {error}")),
-            }
+            self.add_dump_info(text.get(), &place);
             return Ok(length);
         }
-        let mistake = own_kinds::misspelled_kind(group, kind);
-        let is_policy = |_: &&String| own_kinds::resembles_policy(kind);
-        self.gaps
-            .policies
-            .extend(mistake.iter().filter(is_policy).map(|it| (it.clone(), Vec::new())));
-        self.mistakes.extend(mistake.filter(|mistake| self.mistakes.last() != Some(mistake)));
+        if let Some(unread) = own_kinds::unread_kind(group, kind) {
+            self.add_unread(kind, unread, &place);
+        }
         match CustomResource::read(group, kind, text) {
             Ok(resource) => self.custom_resources.extend(resource),
             Err(error) => {
@@ -196,6 +189,34 @@ impl Objects {
         }
         *self.other.entry(kind.into()).or_default() += 1;
         Ok(length)
+    }
+
+    fn add_unread(&mut self, kind: &str, unread: UnreadKind, place: &TextLocation) {
+        let UnreadKind { problem, is_own, is_usual } = unread;
+        let mistake = format!("ignored {problem}");
+        if is_own {
+            let problem = FieldProblem { path: String::new(), problem };
+            self.unused.get_or_insert(problem.at(place.clone(), None));
+        }
+        if own_kinds::resembles_policy(kind) {
+            self.gaps.policies.push((mistake.clone(), Vec::new()));
+        }
+        if !is_usual && self.mistakes.last() != Some(&mistake) {
+            self.mistakes.push(mistake);
+        }
+    }
+
+    fn add_dump_info(&mut self, text: &str, place: &TextLocation) {
+        let info = typed(text).map(|(info, _)| info);
+        let answers = typed(text).map(|(StoredAnswers { answers }, _)| answers);
+        self.dump = Some(info.as_ref().cloned().unwrap_or_default());
+        match info.and(answers) {
+            Ok(answers) => self.answers.extend(answers),
+            Err(problem) => {
+                self.mistakes.push(format!("ignored DumpInfo: {problem}"));
+                self.unused.get_or_insert(problem.at(place.clone(), None));
+            }
+        }
     }
 
     fn add_rule(
@@ -384,6 +405,9 @@ macro_rules! define {
             copies: Option<BTreeMap<(&'static str, PodKey), TextLocation>>,
             /// Misspelled kinds, and unknown fields of policies.
             pub(crate) mistakes: Vec<String>,
+            /// Why the first object of `quorate.dev` in one text is not used. In a file that the
+            /// user names, that is an error.
+            pub(crate) unused: Option<DecodeError>,
             pub(crate) gaps: InputGaps,
             /// Whether a list is one page of several.
             pub(crate) is_page: bool,

@@ -5,6 +5,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strsim::damerau_levenshtein;
 
+use super::gaps::values;
+use super::path::field_name;
 use crate::api::Kind;
 use crate::api::answer::Answer;
 use crate::model::{LabelSelector, Str, plain};
@@ -12,6 +14,14 @@ use crate::model::{LabelSelector, Str, plain};
 pub(super) const GROUP: &str = "quorate.dev";
 /// The fields of an object that are not compared.
 const COMMON_FIELDS: [&str; 4] = ["apiVersion", "kind", "metadata", "status"];
+
+/// The kinds that need a file of their own, and how a command takes it.
+const FILE_KINDS: [(&str, &str); 4] = [
+    ("Experiment", "as an argument, of at most 1 MiB"),
+    ("Infrastructure", "with --infrastructure"),
+    ("SchedulerConfiguration", "with --config"),
+    ("Timeline", "with --timeline"),
+];
 
 /// The first item of a dump.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -31,42 +41,79 @@ pub(super) struct StoredAnswers {
     pub answers: Vec<Answer>,
 }
 
+/// A kind that is misspelled, or that needs a file of its own.
+pub(super) struct UnreadKind {
+    pub problem: String,
+    /// Whether it is meant as a kind of `quorate.dev`.
+    pub is_own: bool,
+    /// Whether folders have it beside their manifests, so that it is not worth a warning.
+    pub is_usual: bool,
+}
+
 impl DumpInfo {
     pub(crate) const KIND: &str = "DumpInfo";
 }
 
-/// What is wrong with a kind that Quorate does not read; none if it belongs to somebody else.
-pub(super) fn misspelled_kind(group: Option<&str>, kind: &str) -> Option<String> {
-    let is_ours = group.is_some_and(|group| {
-        group.starts_with("quorate.") || damerau_levenshtein(group, GROUP) <= 2
-    });
-    let meant = Kind::WITH_LIST.iter().find(|known| match known.group() {
-        GROUP => {
-            let is_similar = damerau_levenshtein(known.name(), kind) <= 2;
-            is_similar && (is_ours || group.is_none_or(str::is_empty))
-        }
-        own => {
-            group.is_none_or(|group| group == own)
-                && damerau_levenshtein(&known.name().to_lowercase(), &kind.to_lowercase()) <= 1
-        }
-    });
+/// Whether an `apiVersion` or a group is meant as that of Quorate.
+pub(super) fn is_own_version(version: &str) -> bool {
+    let group = version.split('/').next().unwrap_or_default();
+    group.starts_with("quorate.") || damerau_levenshtein(group, GROUP) <= 2
+}
 
-    let advice = match (meant, kind) {
-        (Some(meant), _) => format!("expected {} of {}", meant.name(), meant.api_version()),
-        (None, _) if !is_ours => return None,
-        (None, "Infrastructure") => "pass its file with --infrastructure".to_owned(),
-        (None, "SchedulerConfiguration" | "Experiment" | "Timeline") => return None,
-        (None, _) => "Quorate has no such kind".to_owned(),
+/// Whether a text that cannot be decoded has an object of Quorate.
+pub(crate) fn has_own_object(text: &str) -> bool {
+    values(text, "apiVersion").any(is_own_version)
+}
+
+/// What is wrong with a kind that the decoder does not read; none if it belongs to somebody else.
+pub(super) fn unread_kind(group: Option<&str>, kind: &str) -> Option<UnreadKind> {
+    let is_meant = |known: &&Kind| {
+        known.group() != GROUP
+            && group.is_none_or(|group| group == known.group())
+            && distance(known.name(), kind) <= 1
     };
+    let own = advice_for_own(group, kind);
+    let is_own = own.is_some();
+    let advice = own.or_else(|| Kind::WITH_LIST.iter().find(is_meant).map(expected))?;
     let group =
         group.filter(|group| !group.is_empty()).map(|group| format!(" of {}", plain(group)));
-    Some(format!("ignored kind {}{}: {advice}", plain(kind), group.unwrap_or_default()))
+    Some(UnreadKind {
+        problem: format!("kind {}{}: {advice}", plain(kind), group.unwrap_or_default()),
+        is_own,
+        is_usual: ["SchedulerConfiguration", "Experiment", "Timeline"].contains(&kind),
+    })
+}
+
+fn advice_for_own(group: Option<&str>, kind: &str) -> Option<String> {
+    let group = group.filter(|group| !group.is_empty());
+    if group.is_some_and(|group| !is_own_version(group)) {
+        return None;
+    }
+    let mut own = Kind::WITH_LIST.iter().filter(|known| known.group() == GROUP);
+    // Role is two letters from Move.
+    let is_meant = |name: &str| distance(name, kind) <= (name.len() / 5).min(2);
+    if let Some(meant) = own.find(|known| is_meant(known.name())) {
+        return Some(expected(meant));
+    }
+    match FILE_KINDS.iter().find(|(name, _)| is_meant(name)) {
+        Some((name, how)) if *name == kind => Some(format!("pass it in a file of its own, {how}")),
+        Some((name, _)) => Some(format!("expected {name}")),
+        None => group.map(|_| "Quorate has no such kind".to_owned()),
+    }
+}
+
+fn expected(kind: &Kind) -> String {
+    format!("expected {} of {}", kind.name(), kind.api_version())
+}
+
+/// The number of typing mistakes, whatever the case of the letters.
+fn distance(meant: &str, written: &str) -> usize {
+    damerau_levenshtein(&meant.to_lowercase(), &written.to_lowercase())
 }
 
 pub(super) fn resembles_policy(kind: &str) -> bool {
     let kinds = [Kind::PlacementPolicy, Kind::ClusterPlacementPolicy];
-    let kind = kind.to_lowercase();
-    kinds.iter().any(|known| damerau_levenshtein(&known.name().to_lowercase(), &kind) <= 2)
+    kinds.iter().any(|known| distance(known.name(), kind) <= 2)
 }
 
 /// The paths of the fields that a text has, and the object that was decoded from it has not.
@@ -97,8 +144,8 @@ fn compare(written: &Value, kept: &Value, path: &str, paths: &mut Vec<String>) {
     match written {
         Value::Object(fields) => {
             for (name, value) in fields.iter().filter(|(_, value)| !is_empty(value)) {
-                let path =
-                    if path.is_empty() { plain(name) } else { format!("{path}.{}", plain(name)) };
+                let step = field_name(name);
+                let path = if path.is_empty() { step.to_owned() } else { format!("{path}.{step}") };
                 match kept.get(name) {
                     Some(kept) => compare(value, kept, &path, paths),
                     // A known field is left out if nothing in it is known.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::model::plain;
+use crate::model::is_label_key;
 
 /// The path of the innermost value at the position of an error, in the format of Kubernetes:
 /// `spec.containers[0].image`, `labels[a.b/c]`.
@@ -23,6 +23,11 @@ pub(super) fn path_of(error: &serde_json::Error, text: &str) -> String {
     path.strip_prefix('.').unwrap_or(&path).to_owned()
 }
 
+/// A misplaced colon or comma turns a text into a key, so only what looks like a name is shown.
+pub(super) fn field_name(key: &str) -> &str {
+    if is_label_key(key) { key } else { "*" }
+}
+
 /// The number of bytes that were read.
 fn position(error: &serde_json::Error, text: &str) -> Option<usize> {
     let lines_before = error.line().checked_sub(1)?;
@@ -34,7 +39,8 @@ fn position(error: &serde_json::Error, text: &str) -> Option<usize> {
 fn child_at(value: &str, position: usize) -> Option<(String, &str)> {
     let holds = |child: &&RawValue| {
         let start = start_in(value, child.get());
-        (start..=start + child.get().len()).contains(&position)
+        // The first byte of a wrong value has been read.
+        (start + 1..=start + child.get().len()).contains(&position)
     };
     if value.starts_with('[') {
         let items: Vec<&RawValue> = first_in(value)?;
@@ -43,8 +49,8 @@ fn child_at(value: &str, position: usize) -> Option<(String, &str)> {
     }
     let fields: BTreeMap<String, &RawValue> = first_in(value)?;
     let (key, field) = fields.iter().find(|(_, field)| holds(field))?;
-    let name = plain(key);
-    let step = if key.contains(['.', '/']) { format!("[{name}]") } else { format!(".{name}") };
+    let name = field_name(key);
+    let step = if name.contains(['.', '/']) { format!("[{name}]") } else { format!(".{name}") };
     Some((step, field.get()))
 }
 

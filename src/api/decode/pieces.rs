@@ -1,8 +1,11 @@
 //! Splits what shells and tools leave in one file: outputs that were appended, in JSON or YAML,
 //! with warnings and logs between them.
 
+use std::fmt;
+
 use serde_json::value::RawValue;
 
+use super::error::DecodeError;
 use super::yaml::{self, Document};
 use crate::model::MARK;
 
@@ -35,17 +38,20 @@ const FLOW_STYLE_BYTES_MAX: usize = 1 << 16;
 pub(super) enum Piece<'a> {
     Json(&'a str),
     Yaml(Document<'a>),
-    /// A line that belongs to no document.
-    Message {
-        number: usize,
-        text: &'a str,
-    },
+    Message(SkippedLine),
     /// Invalid JSON, which ends the text. The line of the error counts from the start of the piece.
     Broken {
         text: &'a str,
         lines_before: usize,
         error: serde_json::Error,
     },
+}
+
+/// A line that belongs to no document. Its text is not kept: it may be a command with a password.
+pub(crate) struct SkippedLine {
+    number: usize,
+    /// One of [`MESSAGES`].
+    start: Option<&'static str>,
 }
 
 struct Splitter<'a> {
@@ -66,12 +72,35 @@ pub(crate) fn blank_logs(bytes: &mut [u8]) {
     }
 }
 
+/// Refuses objects in UTF-8 that were appended to a file in UTF-16. Each two of their letters have
+/// become one valid character, so they would pass as a comment or as the end of a value.
+pub(crate) fn require_one_encoding(text: &str) -> Result<(), DecodeError> {
+    /// `apiVersion`, from an even and an odd byte, in both byte orders.
+    const GARBLED: [&str; 4] = [
+        "\u{7061}\u{5669}\u{7265}\u{6973}",
+        "\u{6170}\u{6956}\u{6572}\u{7369}",
+        "\u{6970}\u{6556}\u{7372}\u{6f69}",
+        "\u{7069}\u{5665}\u{7273}\u{696f}",
+    ];
+    let is_mixed = !text.is_ascii() && GARBLED.iter().any(|word| text.contains(word));
+    if is_mixed { Err(DecodeError::MixedEncodings) } else { Ok(()) }
+}
+
 pub(super) fn split(text: &str) -> Vec<Piece<'_>> {
     let mut splitter = Splitter { rest: text, lines_before: 0, pieces: Vec::new() };
     while !splitter.rest.is_empty() {
         splitter.next_piece();
     }
     splitter.pieces
+}
+
+impl fmt::Display for SkippedLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.start {
+            Some(start) => write!(f, "skipped line {}, which starts with `{start}`", self.number),
+            None => write!(f, "skipped line {}, which belongs to no object", self.number),
+        }
+    }
 }
 
 impl<'a> Splitter<'a> {
@@ -122,8 +151,9 @@ impl<'a> Splitter<'a> {
 
     fn message(&mut self, bytes: usize) {
         let number = self.lines_before + 1;
-        let text = self.take(bytes).lines().next().unwrap_or_default().trim();
-        self.pieces.push(Piece::Message { number, text });
+        let text = self.take(bytes);
+        let start = MESSAGES.into_iter().find(|start| text.starts_with(start));
+        self.pieces.push(Piece::Message(SkippedLine { number, start }));
     }
 
     fn json(&mut self) {

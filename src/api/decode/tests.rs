@@ -134,7 +134,7 @@ fn an_export_of_kube_scheduler_simulator_is_decoded() {
         assert_eq!(names(&objects.persistent_volumes), ["/v"]);
     }
     let wrong = r#"{"nodes": [], "pods": [{"metadata": {"name": "p"}}, {"spec": 1}]}"#;
-    let problem = "document 1, pods[1]: Pod: spec: invalid type: integer `1`";
+    let problem = "document 1, pods[1]: Pod: spec: expected a mapping, found a number";
     assert_contains(&error(wrong, Format::Json), &[problem]);
 }
 
@@ -185,7 +185,7 @@ fn yaml_has_the_same_meaning_as_in_kubernetes() {
     let check = |value: &str, expected: serde_json::Value| {
         let text = format!("key: {value}\n");
         let documents = yaml::documents(&text);
-        let read = documents[0].to_json().map_err(|error| error.at(TextLocation::of_document(1)));
+        let read = documents[0].to_json(&TextLocation::of_document(1));
         let read: serde_json::Value = serde_json::from_slice(&read.unwrap()).unwrap();
         assert_eq!(read, json!({ "key": expected }), "{value}");
     };
@@ -271,45 +271,33 @@ fn null_is_the_same_as_absent() {
 }
 
 #[test]
-fn the_error_of_an_invalid_field_has_its_object_path_and_value() {
+fn the_error_of_an_invalid_field_has_its_object_path_and_type() {
     let check = |spec: &str, expected: &str| {
         let expected = format!("document 1: Pod default/a: {expected}");
         for format in [Format::Json, Format::Yaml] {
             assert_eq!(error(&pod_with(spec), format), expected);
         }
     };
-    check("7", "spec: invalid type: integer `7`, expected struct PodSpec");
+    check("7", "spec: expected a mapping, found a number");
     check(
         r#"{"containers": [{}, {"resources": {"requests": {"cpu": "1x"}}}]}"#,
         "spec.containers[1].resources.requests.cpu: \"1x\": a quantity is a signed decimal \
          number with an optional suffix, such as 1500m or 2Gi",
     );
-    check(
-        r#"{"priority": 3000000000}"#,
-        "spec.priority: invalid value: integer `3000000000`, expected i32",
-    );
-    check(
-        r#"{"hostNetwork": "yes"}"#,
-        "spec.hostNetwork: invalid type: string \"yes\", expected a boolean",
-    );
+    check(r#"{"priority": 3000000000}"#, "spec.priority: expected an integer of 32 bits");
+    check(r#"{"hostNetwork": "yes"}"#, "spec.hostNetwork: expected a boolean, found a string");
     check(
         r#"{"nodeSelector": {"a.b/c": 5}}"#,
-        "spec.nodeSelector[a.b/c]: invalid type: integer `5`, expected a string",
+        "spec.nodeSelector[a.b/c]: expected a string, found a number",
     );
     check(
         r#"{"containers": [{"resources": {"requests": {"cpu": "-1500m"}}}]}"#,
         "spec.containers[0].resources.requests.cpu: \"-1500m\": an amount cannot be negative",
     );
     // A list is not decoded field by field. Otherwise the first item would be nodeName.
-    check(r#"["n1"]"#, "spec: invalid type: sequence, expected struct PodSpec");
-    check(
-        r#"{"containers": [["c"]]}"#,
-        "spec.containers[0]: invalid type: sequence, expected struct Container",
-    );
-    check(
-        r#"{"tolerations": {"key": "a"}}"#,
-        "spec.tolerations: invalid type: map, expected a sequence",
-    );
+    check(r#"["n1"]"#, "spec: expected a mapping, found a list");
+    check(r#"{"containers": [["c"]]}"#, "spec.containers[0]: expected a mapping, found a list");
+    check(r#"{"tolerations": {"key": "a"}}"#, "spec.tolerations: expected a list, found a mapping");
 }
 
 #[test]
@@ -320,7 +308,7 @@ fn the_error_of_an_invalid_document_has_its_position_and_reason() {
     check("-1", "document 1: expected a Kubernetes object, found a number");
     check("{}", "document 1: kind is missing");
     check(r#"{"apiVersion": "v1", "items": []}"#, "document 1: kind is missing");
-    check(r#"{"kind": 5}"#, "document 1: kind: invalid type: integer `5`, expected a string");
+    check(r#"{"kind": 5}"#, "document 1: kind: expected a string, found a number");
     check(r#"{"kind": "Pod"}"#, "document 1: metadata.name is missing in this Pod");
     check(
         r#"{"kind": "Pod", "metadata": {"name": ""}}"#,
@@ -328,7 +316,7 @@ fn the_error_of_an_invalid_document_has_its_position_and_reason() {
     );
     check(
         r#"{"kind": "List", "items": {"a": 1}}"#,
-        "document 1: items: invalid type: map, expected a sequence",
+        "document 1: items: expected a list, found a mapping",
     );
     check(
         r#"{"kind": "List", "items": [{"kind": "Secret"}, {"metadata": {}}]}"#,
@@ -336,7 +324,7 @@ fn the_error_of_an_invalid_document_has_its_position_and_reason() {
     );
     check(
         r#"{"kind": "List", "items": ["a"]}"#,
-        "document 1, items[0]: expected a Kubernetes object, found a text",
+        "document 1, items[0]: expected a Kubernetes object, found a string",
     );
     check(
         r#"{"kind": "List", "items": [{"kind": "PodList", "items": []}]}"#,
@@ -350,7 +338,7 @@ fn the_error_of_an_invalid_document_has_its_position_and_reason() {
         ),
     );
     let time = r#"{"kind": "Node", "metadata": {"name": "a", "creationTimestamp": "soon"}}"#;
-    let parts = ["document 1: Node a: metadata.creationTimestamp: \"soon\" is not a time"];
+    let parts = ["document 1: Node a: metadata.creationTimestamp: expected a time"];
     assert_contains(&error(time, Format::Json), &parts);
     let twice = r#"{"kind": "Pod", "kind": "Node"}"#;
     assert_eq!(error(twice, Format::Json), "document 1: duplicate field `kind`");
@@ -364,7 +352,7 @@ fn syntax_errors_have_line_and_column() {
     check("kind: Pod", Format::Json, &["document 1, line 1, column 1: "]);
     let fine = "kind: Secret\n---\n";
     check(&format!("{fine}a: b: c"), Format::Yaml, &["document 2, line 3, column 5: mapping"]);
-    check(&format!("{fine}a: .nan"), Format::Yaml, &["document 2, line 3, column 4: ", ".nan"]);
+    check(&format!("{fine}a: .nan"), Format::Yaml, &["document 2, line 3, column 4: ", "finite"]);
     check(&format!("{fine}\na: 'x"), Format::Yaml, &["document 2, line 4, column 4: unclosed"]);
     check("a: *x", Format::Yaml, &["document 1, line 1, column 4: "]);
     check("a: &x [*x]", Format::Yaml, &["document 1, line 1, column 8: "]);
@@ -373,7 +361,7 @@ fn syntax_errors_have_line_and_column() {
 #[test]
 fn keys_of_yaml_are_unique() {
     let text = "kind: Pod\nmetadata:\n  name: a\n  labels: {b: c}\n  name: d\n";
-    let parts = ["document 1, line 5, column 3: duplicate", "name"];
+    let parts = ["document 1, line 5, column 3: duplicate key"];
     assert_contains(&error(text, Format::Yaml), &parts);
     let labels = "kind: Pod\nmetadata:\n  name: a\n  labels: {b: c, b: d}\n";
     assert_contains(&error(labels, Format::Yaml), &["document 1, line 4, column 18: duplicate"]);

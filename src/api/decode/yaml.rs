@@ -7,7 +7,7 @@ use serde::{Deserializer, Serialize};
 
 use super::error::{DecodeError, TextLocation};
 use super::scalars::with_quoted_texts;
-use crate::model::{odd_space_note, plain};
+use crate::model::YamlProblem;
 
 /// The maximum depth of serde_json.
 const DEPTH_MAX: usize = 128;
@@ -27,13 +27,6 @@ pub(super) struct Document<'a> {
     text: &'a str,
     /// The number of lines before it.
     lines_before: usize,
-}
-
-/// Why a document is not valid YAML, with the line in the whole text.
-pub(super) struct YamlError {
-    line: usize,
-    column: usize,
-    problem: String,
 }
 
 /// Splits a text into its documents. Empty ones are left out.
@@ -92,35 +85,19 @@ impl<'a> Document<'a> {
         Self { lines_before: self.lines_before + lines, ..self }
     }
 
-    pub(super) fn to_json(&self) -> Result<Vec<u8>, YamlError> {
+    pub(super) fn to_json(&self, place: &TextLocation) -> Result<Vec<u8>, DecodeError> {
         let mut json = Json(Vec::new());
         serde_saphyr::with_deserializer_from_str_with_options(
             &with_quoted_texts(self.text),
             options(self.text.len()),
             |deserializer| json.deserialize(deserializer),
         )
-        .map_err(|error| self.yaml_error(&error))?;
+        .map_err(|error| {
+            let YamlProblem { line, column, cause } =
+                YamlProblem::new(&error, self.text, self.lines_before);
+            DecodeError::Syntax { place: place.clone(), line, column, problem: cause }
+        })?;
         Ok(json.0)
-    }
-
-    fn yaml_error(&self, error: &serde_saphyr::Error) -> YamlError {
-        let number = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
-        let location = error.location();
-        let line = location.map_or(1, |location| number(location.line()));
-        let column = location.map_or(1, |location| number(location.column()));
-        let problem = error.render_with_formatter(&serde_saphyr::UserMessageFormatter);
-        // The library counts lines in this document. The message has the line in the whole text.
-        let position = format!(" at line {line}, column {column}");
-        let problem = plain(problem.strip_suffix(&position).unwrap_or(&problem))
-            + &odd_space_note(self.text, line, self.lines_before).unwrap_or_default();
-        YamlError { line: line.saturating_add(self.lines_before), column, problem }
-    }
-}
-
-impl YamlError {
-    pub(super) fn at(self, place: TextLocation) -> DecodeError {
-        let Self { line, column, problem } = self;
-        DecodeError::Syntax { place, line, column, problem }
     }
 }
 

@@ -56,8 +56,8 @@ fn a_document_of_another_kind_or_version_is_rejected() {
         assert_eq!(parse(text).unwrap_err().to_string(), expected);
     };
     let versions = "quorate.dev/v1alpha1 or kubescheduler.config.k8s.io/v1";
-    check("", "the document: null is not a mapping");
-    check("[]", "the document: [] is not a mapping");
+    check("", "the document is not a mapping");
+    check("[]", "the document is not a mapping");
     check("kind: Pod", &format!("apiVersion: missing; expected {versions}"));
     check(
         "apiVersion: kubescheduler.config.k8s.io/v1beta3\nkind: KubeSchedulerConfiguration",
@@ -77,19 +77,19 @@ fn a_document_of_another_kind_or_version_is_rejected() {
 fn the_error_of_an_unknown_field_has_its_path_and_value() {
     check(
         "algorithmSource: {provider: x}",
-        "algorithmSource: unknown field with value {\"provider\":\"x\"}; expected one of \
+        "algorithmSource: unknown field; expected one of \
          apiVersion, kind, parallelism, leaderElection, clientConnection, enableProfiling, \
          enableContentionProfiling, percentageOfNodesToScore, podInitialBackoffSeconds, \
          podMaxBackoffSeconds, delayCacheUntilActive, profiles, extenders, infrastructure",
     );
     check(
         "profiles: [{}, {plugins: {score: {enabled: [{name: A}, {name: B, wieght: 2}]}}}]",
-        "profiles[1].plugins.score.enabled[1].wieght: unknown field with value 2; expected one \
+        "profiles[1].plugins.score.enabled[1].wieght: unknown field; expected one \
          of name, weight",
     );
     check(
         "leaderElection: {resourcelock: }",
-        "leaderElection.resourcelock: unknown field with value null; expected one of leaderElect, \
+        "leaderElection.resourcelock: unknown field; expected one of leaderElect, \
          leaseDuration, renewDeadline, retryPeriod, resourceLock, resourceName, resourceNamespace",
     );
 }
@@ -171,7 +171,7 @@ fn arguments_of_a_plugin_are_decoded_with_their_path() {
         json!({"weights": {"a": -1}}),
         "args.weights.a: -1 is not a non-negative integer of 32 bits",
     );
-    check(json!({"x": 0}), "args.x: unknown field with value 0; expected one of strategy, weights");
+    check(json!({"x": 0}), "args.x: unknown field; expected one of strategy, weights");
     check(json!([]), "args: [] is not a mapping");
 }
 
@@ -189,10 +189,7 @@ fn null_is_left_out_only_for_a_known_field() {
     assert_eq!((args.count, args.zones.len(), args.raw), (0, 0, json!({"a": null})));
 
     let check = |value, expected: &str| assert_eq!(read(value).unwrap_err().to_string(), expected);
-    check(
-        json!({"cuont": null}),
-        "cuont: unknown field with value null; expected one of count, zones, raw",
-    );
+    check(json!({"cuont": null}), "cuont: unknown field; expected one of count, zones, raw");
     check(json!({"zones": {"a": null}}), "zones.a: null is not a string");
     check(json!({"count": -1}), "count: -1 is not a non-negative integer of 64 bits");
     check(json!([1]), "the document: [1] is not a mapping");
@@ -203,7 +200,7 @@ fn arguments_of_a_plugin_without_arguments_are_rejected() {
     let read = |value| decode::<()>(&value, &FieldPath::root()).map_err(|error| error.to_string());
     assert_eq!(read(json!({})), Ok(()));
     assert_eq!(read(json!(null)), Ok(()));
-    let expected = "x: unknown field with value 1; expected no field";
+    let expected = "x: unknown field; expected no field";
     assert_eq!(read(json!({"x": 1})), Err(expected.to_owned()));
     assert_eq!(read(json!(7)), Err("the document: 7 is not a mapping".to_owned()));
 }

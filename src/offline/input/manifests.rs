@@ -1,11 +1,11 @@
 //! Reads manifests, which can be a whole GitOps repository. A mistake in a policy is an error, and
 //! so is one in a workload of a file that the user has named. In a folder, templates and broken
-//! workloads are named as not judged. Any other flaw is a warning.
+//! workloads are named as not judged, and a manifest that is cut off or no text is an error. Any
+//! other flaw is a warning.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
@@ -19,25 +19,23 @@ use super::environments::Environments;
 use super::overlays::{Overlays, is_kustomization, real, unrendered};
 use super::patches::{Origin, deciding_variable};
 use super::releases::Releases;
-use super::sources::{Opened, is_bulk, list_files};
+use super::sources::{Opened, file_has_word, is_bulk, list_files};
 use super::{
     Dump, InputError, MANIFESTS, Piped, ending, first_few, invalid, read_dumps, read_text,
 };
 use crate::api::decode::{
     BrokenWorkload, DecodeError, Document, InputGaps, Objects, Renderer, TextLocation,
-    decode_document, documents, is_malformed,
+    decode_document, documents, has_own_object, is_malformed, require_one_encoding,
 };
 use crate::api::{CustomResource, FieldProblem, from_value};
 use crate::groups::{Preset, is_kind_of_servers, suggests_database};
-use crate::model::{Place, has_word, quoted};
+use crate::model::{Place, quoted};
 
 /// The ends of the labels for zones, and the field by which ECK uses them.
 const ZONE_WORDS: [&str; 2] = ["kubernetes.io/zone", "zoneAwareness:"];
 /// The endings of templates, as in `db.yaml.j2`.
 const TEMPLATES: [&str; 9] =
     ["envsubst", "erb", "gotmpl", "j2", "jinja", "jinja2", "template", "tmpl", "tpl"];
-/// How much of a file that is no text is searched for a policy.
-const SEARCHED_BYTES_MAX: u64 = 1 << 20;
 
 #[derive(Clone, Copy)]
 pub(crate) struct ManifestOptions<'a> {
@@ -165,10 +163,12 @@ impl Reader<'_> {
             match read_text(&file) {
                 Ok(text) => self.add_text(&file, &text)?,
                 Err(error) if may_be_policy(&file) => return Err(error),
-                Err(_) if TEMPLATES.contains(&&*ending(&file)) && !may_be_manifest(&file) => {}
+                Err(_)
+                    if TEMPLATES.contains(&&*ending(&file))
+                        && !file_has_word(&file, "apiVersion") => {}
                 // It may have a database. The note about a chart covers the files in it.
                 Err(error @ InputError::NotText { .. })
-                    if may_be_manifest(&file) && !self.is_in_chart(&file) =>
+                    if file_has_word(&file, "apiVersion") && !self.is_in_chart(&file) =>
                 {
                     return Err(error);
                 }
@@ -219,6 +219,7 @@ impl Reader<'_> {
     }
 
     fn add_text(&mut self, file: &Path, text: &str) -> Result<(), InputError> {
+        require_one_encoding(text).map_err(|error| invalid(file, Box::new(error)))?;
         let (documents, messages) = documents(text);
         // A repository also has the files of other programs.
         let is_foreign = |it: &Document<'_>| !it.is_manifest() && !is_policy(it);
@@ -229,22 +230,19 @@ impl Reader<'_> {
         let mut objects =
             documents.iter().filter(|it| it.field("kind") != "CustomResourceDefinition");
         self.gaps.names_zones |= has_zone(text) && objects.any(|it| has_zone(it.text));
-        for (number, line) in messages {
-            self.warnings.push(format!(
-                "{}: skipped line {number}: {}",
-                file.display(),
-                quoted(line)
-            ));
-        }
+        self.warnings.extend(messages.iter().map(|line| format!("{}: {line}", file.display())));
         for document in documents {
             let checked = document.value.clone().and_then(|value| {
                 let place = document.place.clone();
-                decode_document(&value, place.clone())?;
+                let unused = decode_document(&value, place.clone())?.objects.unused;
                 self.check_database(&value, document.group(), place)?;
-                Ok(value)
+                Ok((value, unused))
             });
             match checked {
-                Ok(value) => self.add_object(file, &document, value),
+                Ok((_, Some(unused))) if !self.is_in_folder => {
+                    return Err(invalid(file, Box::new(unused)));
+                }
+                Ok((value, _)) => self.add_object(file, &document, value),
                 Err(error) => self.add_flaw(file, &document, error)?,
             }
         }
@@ -339,12 +337,18 @@ impl Reader<'_> {
         document: &Document<'_>,
         error: DecodeError,
     ) -> Result<(), InputError> {
-        let is_broken =
-            !self.is_in_folder && document.value.is_err() && is_malformed(document.text);
+        let is_in_chart = self.is_in_chart(file);
+        let is_broken = match self.is_in_folder {
+            true => document.is_cut_off && !is_in_chart,
+            false if document.value.is_err() => {
+                is_malformed(document.text) || has_own_object(document.text)
+            }
+            false => document.group() == "quorate.dev",
+        };
         let cause = error.to_string();
         let error = invalid(file, Box::new(error));
         let kind = document.field("kind");
-        let matters = is_policy(document) || self.has_members(document);
+        let matters = is_policy(document) || self.has_members(document) || hides_kinds(document);
         let may_be_broken = !(self.is_strict || is_policy(document));
         let is_skipped = self.is_in_folder && (document.is_template() || may_be_broken);
         if is_broken || (matters && !is_skipped) {
@@ -352,9 +356,9 @@ impl Reader<'_> {
         }
 
         let place = document.start(file);
-        let is_in_chart = self.is_in_chart(file);
         let is_workload = ["Deployment", "StatefulSet"].contains(&kind);
         if may_be_broken && !document.is_template() && (matters || is_workload) {
+            let kind = if kind.is_empty() { "object" } else { kind };
             let name = format!("{kind} in {}", file.display());
             let places = vec![place];
             self.gaps.broken.push(BrokenWorkload { name, cause, may_be_database: matters, places });
@@ -484,18 +488,20 @@ fn is_policy(document: &Document<'_>) -> bool {
     }
 }
 
-/// For a file that is no text, or is gone.
-fn may_be_policy(file: &Path) -> bool {
-    let mut bytes = Vec::new();
-    match File::open(file).and_then(|it| it.take(SEARCHED_BYTES_MAX).read_to_end(&mut bytes)) {
-        Ok(_) => has_word(&bytes, "PlacementPolicy"),
-        Err(_) => file_name(file).to_ascii_lowercase().contains("polic"),
-    }
+/// Whether a manifest does not parse, and no line shows what it has. It may have a database.
+fn hides_kinds(document: &Document<'_>) -> bool {
+    let is_unread = document.value.is_err() && !document.is_template();
+    is_unread
+        && !document.field("apiVersion").is_empty()
+        && ["", "List"].contains(&document.field("kind"))
 }
 
-/// For a file that is no text.
-fn may_be_manifest(file: &Path) -> bool {
-    Opened::file(file).is_ok_and(|opened| opened.mentions("apiVersion"))
+/// For a file that is no text, or is gone.
+fn may_be_policy(file: &Path) -> bool {
+    match File::open(file) {
+        Ok(_) => file_has_word(file, "PlacementPolicy"),
+        Err(_) => file_name(file).to_ascii_lowercase().contains("polic"),
+    }
 }
 
 fn file_name(path: &Path) -> String {

@@ -215,24 +215,35 @@ pub(super) fn list_files(top: &Path) -> Result<Vec<PathBuf>, InputError> {
 pub(super) fn is_bulk(file: &Path) -> bool {
     static KIND: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r#"(?-u)(^|[^A-Za-z0-9_])kind["' ]{0,8}:"#).ok());
-    // Enough for a match that lies across two parts.
-    const OVERLAP: usize = 16;
 
     let is_large = file.metadata().is_ok_and(|it| it.is_file() && it.len() > BULK_BYTES_MIN);
     let (true, Some(kind)) = (is_large, &*KIND) else { return false };
     // What is no text is left to the reader, which names the cause.
     let opened = Opened::file(file).ok().filter(|opened| require_text(&opened.start).is_ok());
-    let Some(mut reader) = opened.map(|opened| skimmed(opened.into_reader())) else { return false };
+    let found = opened.map(|it| search(skimmed(it.into_reader()), |part| kind.is_match(part)));
+    matches!(found, Some(Ok(false)))
+}
+
+/// Whether a file has this word anywhere, in UTF-8 or UTF-16. It shows if a file matters that is no
+/// text.
+pub(super) fn file_has_word(file: &Path, word: &str) -> bool {
+    let Ok(opened) = Opened::file(file) else { return false };
+    search(opened.into_reader(), |part| has_word(part, word)).unwrap_or(false)
+}
+
+/// Whether a part of the content matches. Only one part is in memory.
+fn search(mut content: impl Read, matches: impl Fn(&[u8]) -> bool) -> io::Result<bool> {
+    // Enough for a word in UTF-16 that lies across two parts.
+    const OVERLAP: usize = 32;
+
     let mut part = Vec::new();
     loop {
         part.drain(..part.len().saturating_sub(OVERLAP));
-        match reader.by_ref().take(BULK_BYTES_MIN).read_to_end(&mut part) {
-            Ok(0) => return true,
-            Ok(_) => {}
-            Err(_) => return false,
+        if content.by_ref().take(BULK_BYTES_MIN).read_to_end(&mut part)? == 0 {
+            return Ok(false);
         }
-        if kind.is_match(&part) {
-            return false;
+        if matches(&part) {
+            return Ok(true);
         }
     }
 }

@@ -101,8 +101,7 @@ fn errors_name_the_file() {
     let path = folder.write("wrong.yaml", pod("a") + "---\n" + &pod("b") + "spec: 5\n");
     assert_eq!(
         error(&folder, &path),
-        "FOLDER/wrong.yaml: document 2: Pod default/b: spec: invalid type: integer `5`, \
-         expected struct PodSpec",
+        "FOLDER/wrong.yaml: document 2: Pod default/b: spec: expected a mapping, found a number",
     );
     let path = folder.write("binary.json", [b'{', 0xff]);
     assert_eq!(error(&folder, &path), "FOLDER/binary.json: not UTF-8 text (byte 1)");
@@ -154,8 +153,8 @@ fn a_large_dump_gives_the_same_objects_as_a_small_one() {
     let path = folder.write("wrong.json", long_dump(json!("high")));
     assert_eq!(
         error(&folder, &path),
-        "FOLDER/wrong.json: document 1, items[2900]: Pod default/2900: spec.priority: invalid \
-         type: string \"high\", expected i32",
+        "FOLDER/wrong.json: document 1, items[2900]: Pod default/2900: spec.priority: expected \
+         an integer of 32 bits, found a string",
     );
 }
 
@@ -231,7 +230,10 @@ fn outputs_that_were_appended_or_mixed_with_messages_are_read() {
     check(format!("{a}{b}{a}"), &[]);
     check(format!("---\n{{\n  kind: Pod, metadata: {{name: a}},\n}}\n---\nnull\n---\n{b}"), &[]);
     check(format!("{a}\n==== START logs for x ====\n{{ oops\n==== END logs for x ====\n{b}"), &[]);
-    check(format!("Warning: old: very\n{a}\n{b}"), &["skipped line 1: \"Warning: old: very\""]);
+    check(
+        format!("Warning: old: very\n{a}\n{b}"),
+        &["skipped line 1, which starts with `Warning:`"],
+    );
     check(format!("{a}\nswitched to prod\n{b}"), &["skipped line 2"]);
 
     let others =
@@ -352,12 +354,13 @@ fn the_oddities_of_support_bundles_are_no_errors() {
 }
 
 #[test]
-fn typing_mistakes_in_policies_are_named() {
+fn typing_mistakes_in_the_policies_of_a_folder_are_named() {
     let folder = Folder::new("mistakes");
     let check = |version: &str, kind: &str, spec: &str, expected: &[&str]| {
         let policy =
             format!("apiVersion: {version}\nkind: {kind}\nmetadata: {{name: p}}\nspec: {spec}\n");
-        check_dump(&folder.write("all.yaml", pod("a") + &policy), &["a"], expected);
+        folder.write("all.yaml", pod("a") + &policy);
+        check_dump(&folder.0, &["a"], expected);
     };
     let [ours, kind] = ["quorate.dev/v1alpha1", "PlacementPolicy"];
     check(

@@ -117,7 +117,7 @@ fn a_file_of_the_wrong_kind_is_named_with_the_flag_that_takes_it() {
 fn a_configuration_among_other_objects_is_not_ignored_silently() {
     let mixed = input(WEIGHT) + "\n---\n" + &input("pg.yaml");
     let mixed = saved_as("mixed.yaml", mixed.replace("$(number)", ""));
-    check(&format!("simulate {mixed}"), 0, &["counts only if --config names its file"]);
+    check(&format!("simulate {mixed}"), 2, &["in a file of its own, with --config"]);
 
     let good = input(WEIGHT);
     for (data, expected) in [

@@ -63,7 +63,7 @@ fn arguments_are_checked() {
     check(serde_json::json!({"scatterWidth": 1025}), expected);
     check(
         serde_json::json!({"width": 4}),
-        "width: unknown field with value 4; expected one of scatterWidth, infrastructure",
+        "width: unknown field; expected one of scatterWidth, infrastructure",
     );
 }
 

@@ -170,7 +170,7 @@ fn arguments_that_cannot_be_used_are_named() {
     );
     check(
         json!([{"name": "cpu", "size": 1}]),
-        "resources[0].size: unknown field with value 1; expected one of name, weight",
+        "resources[0].size: unknown field; expected one of name, weight",
     );
 }
 
