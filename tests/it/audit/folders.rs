@@ -95,7 +95,7 @@ fn a_broken_workload_is_not_judged_in_a_folder_and_an_error_in_a_named_file() {
         (DATABASE.replace("name: pg", ""), "name is missing"),
         (other.replace("Cluster", "CLUSTER"), "expected Cluster"),
         (other.replace("name: other", "name: other, labels: [a]"), "metadata.labels"),
-        (other.replace('3', "three"), "three"),
+        (other.replace('3', "three"), "spec.instances: expected an integer"),
         (other.replace('3', "3000000"), "3000000"),
         (format!("{other} storage: {{}}\n"), "line 6"),
     ];
