@@ -14,15 +14,11 @@ fn safe_cluster() -> String {
 }
 
 /// Two of the three members share a feed.
-fn feed(own_domains: usize) -> Value {
-    let own = Vec::from_iter((0..own_domains).map(|it| format!("power-unit-of-hall-east-{it}")));
-    let names = own.iter().map(String::as_str).chain(["feed"]);
-    let domains = Vec::from_iter(names.map(|name| json!({"name": name})));
-    let mut hosts = vec![json!({"nodes": ["a1", "b1"], "on": ["feed"]})];
-    hosts.extend(own.iter().map(|name| json!({"nodes": ["c1"], "on": [name]})));
+fn feed(padding_bytes: usize) -> Value {
     json!({
-        "apiVersion": VERSION, "kind": "Infrastructure", "metadata": {"name": "hall"},
-        "domains": domains, "hosts": hosts,
+        "apiVersion": VERSION, "kind": "Infrastructure",
+        "metadata": {"name": "hall", "annotations": {"note": "a".repeat(padding_bytes)}},
+        "domains": [{"name": "feed"}], "hosts": [{"nodes": ["a1", "b1"], "on": ["feed"]}],
     })
 }
 
@@ -30,7 +26,7 @@ fn feed(own_domains: usize) -> Value {
 fn the_size_of_a_file_does_not_decide_its_kind() {
     let dump = saved(&safe_cluster());
     run("audit", &[&dump]).exits(0);
-    let long = feed(1_000);
+    let long = feed(70_000);
     for text in [long.to_string(), format!("{long:#}"), serde_saphyr::to_string(&long).unwrap()] {
         assert!(text.len() > 64 << 10);
         run("audit", &[&dump, &saved(&text)]).exits(1).says("feed");
