@@ -64,11 +64,11 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # To refuse to start while a Lease of this name in kube-system could give the cluster a second leader.
+  # To refuse to start while a Lease of this name in another namespace would give the same pods a second leader.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [quorate]
-    verbs: [get]
+    verbs: [get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -67,7 +67,7 @@ leaseHook: true
 config:
   leaderElection:
     # Only the replica that holds this Lease schedules. Do not change it without need: two releases
-    # with different Leases would both schedule the same pods.
+    # whose Leases have different names would both schedule the same pods.
     # By default the namespace of the release.
     resourceNamespace: ""
     resourceName: quorate

@@ -2,7 +2,7 @@
 
 use clap::builder::BoolishValueParser;
 
-use crate::config::{EffectiveElection, LEASE_NAMESPACE, LeaderElection};
+use crate::config::{EffectiveElection, LeaderElection};
 use crate::kubernetes::Candidacy;
 use crate::model::{GoDuration, Str};
 
@@ -62,18 +62,8 @@ impl LeaderFlags {
 
 /// The settings that the daemon needs.
 pub(crate) fn candidacy(election: &EffectiveElection, own_namespace: Option<Str>) -> Candidacy {
-    // Whoever has not chosen a namespace can still have replicas that lead in kube-system.
-    let mut rivals = vec![election.namespace.clone()];
-    if own_namespace.is_some() || election.namespace == LEASE_NAMESPACE {
-        rivals.push("kube-system".into());
-    }
-    let namespace = own_namespace.unwrap_or_else(|| election.namespace.clone());
-    rivals.retain(|rival| *rival != namespace);
-    rivals.dedup();
-
     Candidacy {
-        namespace,
-        rivals,
+        namespace: own_namespace.unwrap_or_else(|| election.namespace.clone()),
         name: election.name.clone(),
         lease_duration: election.lease_duration,
         renew_deadline: election.renew_deadline,
@@ -105,21 +95,17 @@ mod tests {
     }
 
     #[test]
-    fn the_own_namespace_wins_and_only_a_chosen_one_has_no_rivals() {
-        let check = |configured: &str, own: Option<&str>, namespace: &str, rivals: &[&str]| {
+    fn the_own_namespace_wins_over_the_configured_one() {
+        let check = |configured: &str, own: Option<&str>, namespace: &str| {
             let mut file = crate::config::SchedulerConfiguration::default();
             file.leader_election.resource_namespace = configured.to_owned();
             let config = crate::config::resolve(&file, &crate::plugins::registry().catalog());
             let found = candidacy(&config.unwrap().leader_election.unwrap(), own.map(Str::from));
             assert_eq!(found.namespace.as_str(), namespace);
-            assert_eq!(Vec::from_iter(found.rivals.iter().map(Str::as_str)), rivals);
         };
-        check("", None, "quorate-system", &["kube-system"]);
-        check("kube-system", None, "kube-system", &[]);
-        check("infra", None, "infra", &[]);
-        check("kube-system", Some("own"), "own", &["kube-system"]);
-        check("infra", Some("own"), "own", &["infra", "kube-system"]);
-        check("", Some("kube-system"), "kube-system", &["quorate-system"]);
+        check("", None, "quorate-system");
+        check("infra", None, "infra");
+        check("infra", Some("own"), "own");
     }
 
     #[test]

@@ -13,6 +13,7 @@ pub(crate) const UPSTREAM_KIND: &str = "KubeSchedulerConfiguration";
 /// The `spec.schedulerName` of the shipped profile.
 pub(crate) const SCHEDULER_NAME: &str = "quorate";
 
+/// The namespace of the Lease, unless a flag or the file names one. The manifests install there.
 pub(crate) const LEASE_NAMESPACE: &str = "quorate-system";
 /// The name of the Lease, also for files of kube-scheduler, because kube-scheduler has its own
 /// Lease.

@@ -4,6 +4,7 @@ use http::Method;
 use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::{Lease as Object, LeaseSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, ObjectMeta};
+use serde_json::Value;
 
 use super::answer::{HttpAnswer, decode};
 use super::requests::{self, JSON, Written};
@@ -76,6 +77,26 @@ pub(super) fn write(
     }
 }
 
+/// Lists the Leases with this name in all namespaces. A role for that one name allows it.
+pub(super) fn list_namesakes(place: &LeaseName) -> Written {
+    let name = url_segment(&place.name);
+    requests::read(&format!(
+        "/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.name={name}"
+    ))
+}
+
+/// The namespace of a listed Lease whose holder could bind the same pods as that of `place`. A
+/// Lease without a holder counts, because a standby can take it. So does one that names no profile.
+pub(super) fn rival_namespace<'a>(place: &LeaseName, leases: &'a [Value]) -> Option<&'a str> {
+    let is_ours = |name: &str| place.scheduler_names.split(',').any(|own| own == name);
+    leases.iter().find_map(|lease| {
+        let metadata = &lease["metadata"];
+        let names = metadata["annotations"][SCHEDULER_NAMES].as_str();
+        let competes = names.is_none_or(|names| names.split(',').any(is_ours));
+        metadata["namespace"].as_str().filter(|namespace| competes && place.namespace != *namespace)
+    })
+}
+
 /// Translates an answer with this code and body.
 pub fn lease_answer(code: u16, body: &[u8]) -> LeaseAnswer {
     read(&HttpAnswer::Status { code, retry_after: None, body: body.to_vec() }).0
@@ -127,7 +148,7 @@ fn lease(object: &Object) -> Lease {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
 

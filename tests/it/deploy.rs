@@ -217,7 +217,8 @@ fn the_container_has_as_few_privileges_as_possible() {
 #[test]
 fn the_roles_allow_exactly_the_watched_kinds() {
     let mut allowed = Manifests::read().allowed();
-    // The events of placeholders are listed without a watch.
+    // Leases and the events of placeholders are listed without a watch.
+    assert!(allowed.remove(&("coordination.k8s.io".into(), "leases".into(), "list".into())));
     assert!(allowed.remove(&(String::new(), "events".to_owned(), "list".to_owned())));
     let mut watched: BTreeSet<(&str, &str)> =
         Kind::WATCHED.iter().map(|kind| (kind.group(), kind.plural())).collect();

@@ -69,13 +69,11 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  {{- if include "quorate.leaseFlags" . }}
-  # To refuse to start while a Lease of this name in kube-system could give the cluster a second leader.
+  # To refuse to start while a Lease of this name in another namespace would give the same pods a second leader.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [{{ include "quorate.lease" . }}]
-    verbs: [get]
-  {{- end }}
+    verbs: [get, list]
   {{- with (.Values.rbac).extraRules }}
   {{- toYaml . | nindent 2 }}
   {{- end }}

@@ -142,7 +142,7 @@ pub(crate) fn inspect_installation(
         objects.trials = trials.map_err(failed("a dry run of a pod"))?;
 
         let mut needed = permissions(ROLES, CLUSTER_ROLE);
-        // A replica can lead without the right to read the Leases of other namespaces.
+        // The rights for Leases are limited to one name.
         needed.retain(|permission| permission.resource != "leases");
         let leases = leases.unwrap_or_default();
         needed.extend(scheduling.iter().flat_map(|pod| for_lease(pod, &leases, &replicas)));
@@ -198,8 +198,10 @@ fn for_lease(pod: &Value, leases: &[Value], replicas: &[SchedulerPod]) -> Vec<Pe
     let namespace = own.map(str::to_owned).or_else(|| held("namespace"));
 
     let mut needed = permissions(ROLES, "Role");
+    needed.iter_mut().for_each(|permission| permission.namespace.clone_from(&namespace));
+    let is_list = |it: &Permission| it.resource == "leases" && it.verb == "list";
+    needed.extend(permissions(ROLES, CLUSTER_ROLE).into_iter().filter(is_list));
     needed.retain_mut(|permission| {
-        permission.namespace.clone_from(&namespace);
         if permission.verb == "create" {
             return namespace.is_some();
         }

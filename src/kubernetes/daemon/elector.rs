@@ -3,17 +3,19 @@
 use std::future::pending;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::Lease as Object;
 use kube::Client;
+use serde_json::Value;
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant as Point;
 
+use super::DaemonError;
 use super::outage::Outage;
-use crate::kubernetes::answer::{HttpAnswer, ask};
+use crate::kubernetes::answer::{HttpAnswer, ask, decode};
 use crate::kubernetes::clock::Clock;
 use crate::kubernetes::lease::{self, LeaseName};
 use crate::kubernetes::permit::{Permit, Tenure};
@@ -24,6 +26,7 @@ use crate::metrics;
 use crate::model::Str;
 use crate::process::Standing;
 
+/// How long a list of Leases can take, and the pause before the next one.
 const RIVAL_TIMEOUT: Duration = Duration::from_secs(5);
 const RIVAL_RETRY_PERIOD: Duration = Duration::from_secs(2);
 
@@ -34,8 +37,6 @@ pub(super) type Standings = Option<watch::Receiver<Standing>>;
 pub(super) struct Elector {
     election: Election,
     place: LeaseName,
-    /// The Lease that has kept this candidate from starting.
-    rival: Arc<OnceLock<String>>,
     client: Client,
     clock: Clock,
     /// The last known Lease object.
@@ -94,7 +95,6 @@ impl Elector {
             outage: Arc::default(),
             election: Election::new(settings),
             place,
-            rival: Arc::default(),
             client,
             clock,
             object: None,
@@ -109,29 +109,33 @@ impl Elector {
         self.sign.clone()
     }
 
-    pub(super) fn rival(&self) -> Arc<OnceLock<String>> {
-        self.rival.clone()
-    }
-
     pub(super) fn standings(&self) -> watch::Receiver<Standing> {
         self.standing.subscribe()
     }
 
-    /// Runs until the lease is lost or the candidate is asked to resign. Returns whether it has
-    /// released the lease. Ends at once if a namespace in `rivals` has a Lease of the same name.
-    pub(super) async fn run(mut self, rivals: &[Str], mut resign: oneshot::Receiver<()>) -> bool {
-        let rival = tokio::select! {
-            _ = &mut resign => return false,
-            rival = find_rival(&self.client, &self.place, rivals, &self.outage) => rival,
-        };
-        if let Some(rival) = rival {
-            _ = self.rival.set(rival.to_string());
-            self.standing.send_replace(Standing::Lost);
-            return false;
-        }
-
+    /// Runs until the candidate is asked to resign, and returns whether it has released the lease.
+    /// Fails if the lease is lost, or if another Lease would give the same pods a second leader.
+    pub(super) async fn run(
+        mut self,
+        mut resign: oneshot::Receiver<()>,
+    ) -> Result<bool, DaemonError> {
         let mut resigned = false;
+        let mut is_alone = false;
         loop {
+            // The looks before the own Lease exists keep a refused candidate from leaving one
+            // behind. The last look finds a rival that has created its Lease at the same time.
+            if !is_alone && !resigned && self.open.is_none() {
+                let rival = tokio::select! {
+                    _ = &mut resign => return Ok(false),
+                    rival = find_rival(&self.client, &self.place, &self.outage) => rival,
+                };
+                if let Some(namespace) = rival {
+                    self.standing.send_replace(Standing::Lost);
+                    return Err(DaemonError::RivalLease { namespace, name: self.place.name });
+                }
+                is_alone = self.object.is_some();
+            }
+
             let step = self.election.next(self.clock.now(), rand::random());
             self.tell(&step);
             match step {
@@ -145,8 +149,8 @@ impl Elector {
                     answered = next(&mut self.open) => self.take(answered),
                     () = self.clock.sleep_until(until) => {}
                 },
-                ElectionStep::Lost => return false,
-                ElectionStep::Ended { released } => return released,
+                ElectionStep::Lost => return Err(DaemonError::LeaseLost),
+                ElectionStep::Ended { released } => return Ok(released),
             }
         }
     }
@@ -251,47 +255,48 @@ pub(super) async fn changed(standings: &mut Standings) {
     pending().await
 }
 
-/// The first of these namespaces that has a Lease with the name of `place`. Even a Lease without a
-/// holder counts, because a standby can take it. One that may not be read does not count.
-async fn find_rival(
-    client: &Client,
-    place: &LeaseName,
-    namespaces: &[Str],
-    outage: &Mutex<Outage>,
-) -> Option<LeaseName> {
-    for namespace in namespaces {
-        let rival = LeaseName { namespace: namespace.clone(), ..place.clone() };
-        loop {
-            let get = lease::write(&rival, &LeaseRequest::Get, None, Timestamp::now()).ok()?;
-            match ask(client, get, None, Point::now() + RIVAL_TIMEOUT).await {
-                HttpAnswer::Status { code: 200, .. } => return Some(rival),
-                HttpAnswer::Status { code: 403 | 404, .. } => break,
-                failed => _ = read(&failed, outage),
-            }
-            tokio::time::sleep(RIVAL_RETRY_PERIOD).await;
+/// The namespace of another Lease for the same pods. Asks until the API server answers, because a
+/// list that fails or is forbidden does not show that there is none.
+async fn find_rival(client: &Client, place: &LeaseName, outage: &Mutex<Outage>) -> Option<Str> {
+    loop {
+        let reply = match lease::list_namesakes(place) {
+            Ok(list) => ask(client, list, None, Point::now() + RIVAL_TIMEOUT).await,
+            Err(_) => HttpAnswer::NotSent,
+        };
+        if let HttpAnswer::Status { code: 200, body, .. } = &reply
+            && let Ok(list) = decode::<Value>(body)
+            && let Some(leases) = list["items"].as_array()
+        {
+            return lease::rival_namespace(place, leases).map(Str::from);
         }
+        let text = "Cannot lead without a list of the Leases with its name in all namespaces.";
+        log_failure(text, &reply, outage);
+        tokio::time::sleep(RIVAL_RETRY_PERIOD).await;
     }
-    None
 }
 
 /// Translates an answer, and logs a failure.
 fn read(reply: &HttpAnswer, outage: &Mutex<Outage>) -> (LeaseAnswer, Option<Object>) {
     let (answer, object) = lease::read(reply);
-    let mut outage = outage.lock().unwrap_or_else(PoisonError::into_inner);
-    if answer != LeaseAnswer::Failed {
-        outage.end();
-        return (answer, object);
+    if answer == LeaseAnswer::Failed {
+        log_failure("Failed to read or write the lease.", reply, outage);
+    } else {
+        outage.lock().unwrap_or_else(PoisonError::into_inner).end();
     }
+    (answer, object)
+}
+
+fn log_failure(text: &str, reply: &HttpAnswer, outage: &Mutex<Outage>) {
+    let mut outage = outage.lock().unwrap_or_else(PoisonError::into_inner);
     let needs_person = match reply.is_transient() {
         true => outage.note_failure(Point::now()),
         false => outage.note_denial(Point::now()),
     };
     if needs_person {
-        tracing::warn!(outcome = ?reply.outcome(), "Failed to read or write the lease.");
+        tracing::warn!(outcome = ?reply.outcome(), "{text}");
     } else {
-        tracing::info!(outcome = ?reply.outcome(), "Failed to read or write the lease.");
+        tracing::info!(outcome = ?reply.outcome(), "{text}");
     }
-    (answer, object)
 }
 
 async fn next(open: &mut Option<Pin<Box<dyn Future<Output = Answered> + Send>>>) -> Answered {

@@ -32,8 +32,8 @@ mod tasks;
 
 use std::io;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -117,8 +117,6 @@ pub(crate) struct Https {
 #[derive(Clone, Debug)]
 pub(crate) struct Candidacy {
     pub namespace: Str,
-    /// The namespaces in which a Lease of the same name would give the cluster a second leader.
-    pub rivals: Vec<Str>,
     pub name: Str,
     pub lease_duration: Duration,
     pub renew_deadline: Duration,
@@ -150,10 +148,11 @@ pub(crate) enum DaemonError {
     #[error("the lease was lost")]
     LeaseLost,
     #[error(
-        "the Lease {0} exists, and its holder would be a second leader. Stop all replicas and \
-         delete it, or keep the Lease in its namespace"
+        "the Lease {namespace}/{name} exists, and its holder would be a second leader for the same \
+         pods. Share it with --leader-elect-own-namespace={namespace}, or stop its replicas and \
+         delete it"
     )]
-    RivalLease(String),
+    RivalLease { namespace: Str, name: Str },
 }
 
 /// The part of the daemon for leader election.
@@ -161,11 +160,8 @@ struct ElectionHandle {
     tenure: Arc<Tenure>,
     standings: Standings,
     leader: LeaderSign,
-    /// The Lease that has kept this process from starting.
-    rival: Arc<OnceLock<String>>,
-    /// Asks the elector to resign, and returns whether it has released the lease; none without
-    /// leader election.
-    elector: Option<(oneshot::Sender<()>, oneshot::Receiver<bool>)>,
+    /// Asks the elector to resign, and gets its result; none without leader election.
+    elector: Option<(oneshot::Sender<()>, oneshot::Receiver<Result<bool, DaemonError>>)>,
 }
 
 /// Runs until SIGTERM, SIGINT or the loss of the lease. Returns the hash of all decisions.
@@ -274,13 +270,7 @@ impl ElectionHandle {
     /// A daemon that never writes.
     fn never(clock: Clock) -> Self {
         let leader = LeaderSign::always(clock);
-        Self {
-            tenure: Arc::new(Tenure::none()),
-            standings: None,
-            leader,
-            rival: Arc::default(),
-            elector: None,
-        }
+        Self { tenure: Arc::new(Tenure::none()), standings: None, leader, elector: None }
     }
 
     fn start(
@@ -315,24 +305,25 @@ impl ElectionHandle {
         let elector = Elector::new(settings, place, client, clock, tenure.clone());
         let standings = Some(elector.standings());
         let leader = elector.sign();
-        let rival = elector.rival();
         let (resign, asked) = oneshot::channel();
-        let (done, released) = oneshot::channel();
+        let (done, result) = oneshot::channel();
         tasks.start("elector", async move {
-            // There is no receiver if the lease is lost.
-            _ = done.send(elector.run(&candidacy.rivals, asked).await);
+            // There is no receiver if the daemon has already ended.
+            _ = done.send(elector.run(asked).await);
         });
-        Self { tenure, standings, leader, rival, elector: Some((resign, released)) }
+        Self { tenure, standings, leader, elector: Some((resign, result)) }
     }
 
     /// Returns the hash of all decisions.
     async fn finish(self, ended: DriverEnd) -> Result<String, DaemonError> {
         let DriverEnd::Stopped { decisions_hash, settled } = ended else {
-            return Err(self
-                .rival
-                .get()
-                .cloned()
-                .map_or(DaemonError::LeaseLost, DaemonError::RivalLease));
+            // Only the elector ends the driver in this way, and it knows why.
+            if let Some((_resign, result)) = self.elector
+                && let Ok(Err(error)) = result.await
+            {
+                return Err(error);
+            }
+            return Err(DaemonError::LeaseLost);
         };
         self.resign(settled).await;
         Ok(decisions_hash)
@@ -340,14 +331,14 @@ impl ElectionHandle {
 
     /// Releases the lease, unless a write of this process can still arrive.
     async fn resign(self, settled: bool) {
-        let Some((resign, released)) = self.elector else { return };
+        let Some((resign, result)) = self.elector else { return };
         if !settled {
             tracing::warn!("Not releasing the lease: the outcome of a binding is still unknown.");
             return;
         }
         // There is no receiver if the election has already ended.
         _ = resign.send(());
-        let released = released.await.unwrap_or(false);
+        let released = matches!(result.await, Ok(Ok(true)));
         tracing::info!(released, "Leader election has ended.");
     }
 }

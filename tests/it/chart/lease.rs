@@ -1,9 +1,10 @@
 //! There is one Lease and one leader, also while 1fad79d4 is upgraded and rolled back.
 //!
 //! `OLD_QUORATE` names a build of that commit. Without it, today's program runs in its place, with
-//! the Lease that the old one would choose.
+//! the Lease that the old one would choose, and the right to list Leases.
 
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::process::Command;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
@@ -105,6 +106,10 @@ fn deployment(plane: &ControlPlane) -> Value {
     plane.cluster().get_path(&path).unwrap()
 }
 
+fn old_program() -> Option<OsString> {
+    env::var_os("OLD_QUORATE").filter(|path| !path.is_empty())
+}
+
 /// Starts a process with the arguments, the configuration and the rights of the Deployment.
 fn start_replica(plane: &ControlPlane, release: Release) -> Process {
     let deployment = [deployment(plane)];
@@ -115,7 +120,7 @@ fn start_replica(plane: &ControlPlane, release: Release) -> Process {
     let config = plane.file(&format!("replica-{id}.yaml"));
     fs::write(&config, &files["quorate.yaml"]).unwrap();
 
-    let old = env::var_os("OLD_QUORATE").filter(|path| release == Release::Old && !path.is_empty());
+    let old = old_program().filter(|_| release == Release::Old);
     let imitates = release == Release::Old && old.is_none() && places(plane) == [KUBE_SYSTEM];
     let mut command = old.map_or_else(programs::quorate, Command::new);
     for argument in spec["containers"][0]["args"].as_array().unwrap() {
@@ -173,6 +178,11 @@ fn check(tool: Tool, place: &str) {
     let archive = "tests/compatibility/1fad79d4/installation.tar.gz";
     shell(&plane, &format!("tar -xzf {archive} -C '{}'", plane.file("").display()));
     shell(&plane, &tool.command(&plane, Release::Old));
+    if old_program().is_none() {
+        shell(&plane, "kubectl create clusterrole imitation --verb=list --resource=leases");
+        let binding = "kubectl create clusterrolebinding imitation --clusterrole=imitation";
+        shell(&plane, &format!("{binding} --user={ACCOUNT}"));
+    }
     if place == KUBE_SYSTEM {
         let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
         cluster.post(leases, &json!({"metadata": {"name": "quorate"}})).unwrap();

@@ -22,6 +22,7 @@ pub mod prometheus;
 mod release;
 mod repair;
 mod replicas;
+mod rivals;
 mod shadow;
 mod tools;
 mod values;

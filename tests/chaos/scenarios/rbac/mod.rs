@@ -22,9 +22,10 @@ const SHOWN_MAX: Duration = Duration::from_secs(30);
 /// How long everything has to work again after a permission is restored.
 const RECOVERED_MAX: Duration = Duration::from_secs(30);
 /// The permissions of unlike calls: one watch stands for all. Each takes about 10 s.
-const REMOVED: [&str; 8] = [
+const REMOVED: [&str; 9] = [
     "list nodes",
     "watch nodes",
+    "list leases",
     "create leases",
     "create pods/binding",
     "patch pods/status",
