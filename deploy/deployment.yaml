@@ -47,13 +47,13 @@ spec:
         - name: quorate
           image: quorate:0.1.0
           imagePullPolicy: IfNotPresent
-          args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level=info, --leader-elect-own-namespace=quorate-system, --placeholder-priority-class=quorate-placeholder]
+          args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level=info, --leader-elect-own-namespace=quorate-system, --placeholder-priority-class=quorate-placeholder, --secure-port=10261]
           ports:
-            - { name: http, containerPort: 10261 }
+            - { name: https, containerPort: 10261 }
           livenessProbe:
-            httpGet: { path: /livez, port: http }
+            httpGet: { path: /livez, port: https, scheme: HTTPS }
           readinessProbe:
-            httpGet: { path: /readyz, port: http }
+            httpGet: { path: /readyz, port: https, scheme: HTTPS }
           resources:
             # The request equals the limit, so that the kubelet evicts other pods first.
             limits:

@@ -86,6 +86,23 @@ subjects:
     name: quorate
     namespace: quorate-system
 ---
+# To ask the API server who can read the metrics.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: quorate-metrics
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: quorate
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: system:auth-delegator
+subjects:
+  - kind: ServiceAccount
+    name: quorate
+    namespace: quorate-system
+---
 # For leader election. A role cannot limit `create` to a name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -257,14 +257,16 @@ forecast:
   podLabels: {}
 
 # Use HTTPS for the metrics and the probes. To read the metrics, a client then needs the permission to
-# get the path /metrics (docs/operations.md).
+# get the path /metrics (docs/reference/metrics.md). If this is off, each pod can read which database is down.
 https:
-  enabled: false
+  enabled: true
   # The name of a Secret with the keys `tls.crt` and `tls.key`. If it changes, Quorate uses the new
   # certificate. By default, each replica creates a certificate that clients cannot verify.
   secretName: ""
   # How Prometheus verifies the certificate, as in a ServiceMonitor.
   monitorConfig: {insecureSkipVerify: true}
+  # The name of a Secret whose key `token` Prometheus sends. By default, it sends its own token, from a file.
+  monitorTokenSecret: ""
 
 # Objects for the Prometheus Operator and Grafana.
 monitoring:
@@ -281,7 +283,7 @@ monitoring:
   labels: {}
 
 networkPolicy:
-  # Allow only what Quorate needs: its HTTP port, DNS and the API server.
+  # Allow only what Quorate needs: its ports, DNS and the API server.
   enabled: false
   # The ports of the API server, seen from a pod.
   apiServerPorts: [443, 6443]

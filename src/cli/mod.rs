@@ -25,13 +25,13 @@ mod fix;
 mod format;
 mod help;
 #[cfg(feature = "kubernetes")]
-mod https;
-#[cfg(feature = "kubernetes")]
 mod leader;
 #[cfg(feature = "kubernetes")]
 mod own_pods;
 mod plan;
 mod planning;
+#[cfg(feature = "kubernetes")]
+mod ports;
 mod preset_files;
 mod presets;
 mod program;

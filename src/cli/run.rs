@@ -9,9 +9,9 @@ use anyhow::Context;
 
 use super::FOUND;
 use super::extension::ExtensionFlags;
-use super::https::HttpsFlags;
 use super::leader::{LeaderFlags, candidacy, duration};
 use super::own_pods::OwnPodFlags;
+use super::ports::{PortFlags, is_in_pod};
 use super::repair::{RepairFlags, namespace};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, DEFAULT_HOLD_PRIORITY_CLASS};
@@ -27,8 +27,6 @@ use crate::scheduler::recording::RecordingHeader;
 use crate::scheduler::{HoldSettings, PAUSE_IMAGE, PlaceholderSettings, Setup, topology};
 use crate::telemetry::{self, LogFormat};
 
-/// The port of the endpoints if no flag names one.
-const HTTP_PORT: u16 = 10261;
 /// In each audit, the API server has to list all pods.
 const AUDIT_INTERVAL_MIN: GoDuration = GoDuration::from_secs(1);
 
@@ -48,10 +46,6 @@ pub(crate) struct RunArgs {
     /// Record all input of the scheduler in this file, for `quorate replay`.
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
-    /// The port of /livez, /readyz and /metrics over HTTP, without authentication. 0 turns them
-    /// off. With --secure-port, they are off by default [default: 10261].
-    #[arg(long, value_name = "PORT")]
-    http_port: Option<u16>,
     /// How often to compare the cache with the API server. 0 means never.
     #[arg(long, value_name = "DURATION", value_parser = audit_interval, default_value = "1h")]
     cache_audit_interval: GoDuration,
@@ -89,7 +83,7 @@ pub(crate) struct RunArgs {
     #[command(flatten)]
     repair: RepairFlags,
     #[command(flatten)]
-    https: HttpsFlags,
+    ports: PortFlags,
     #[command(flatten)]
     extension: ExtensionFlags,
     #[command(flatten)]
@@ -135,12 +129,9 @@ pub(crate) fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode
         tracing::info!(dryRun = settings.dry_run, "Repair is on.");
     }
 
-    let https = args.https.read();
-    let http_port = if https.is_some() { 0 } else { HTTP_PORT };
     let election = configuration.leader_election.as_ref();
     let options = Options {
-        http_port: args.http_port.unwrap_or(http_port),
-        https,
+        ports: args.ports.read(is_in_pod()),
         audit_every: args.cache_audit_interval.get().filter(|every| !every.is_zero()),
         shadow: args.shadow.map(|_| names(&configuration)),
         record: args.record.map(|path| RecordingOptions { path, header }),

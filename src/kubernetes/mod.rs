@@ -32,6 +32,6 @@ pub(crate) use connection::{ConnectOptions, Connection};
 pub(crate) use daemon::extenders::check_extenders;
 pub(crate) use daemon::extension::{ExtensionSettings, GuardSettings, WebhookSettings};
 pub(crate) use daemon::{
-    Candidacy, CertificateFiles, DaemonError, Https, Options, RecordingOptions, run,
+    Candidacy, CertificateFiles, DaemonError, Http, Https, Options, Ports, RecordingOptions, run,
 };
 pub use lease::lease_answer;

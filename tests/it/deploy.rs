@@ -10,9 +10,10 @@ use k8s_openapi::api::core::v1::{Namespace, PersistentVolume, Pod, ServiceAccoun
 use quorate::internal::api::Kind;
 use serde_json::{Value, json};
 
+use crate::chart::https::{Answer, READER, get, token};
 use crate::command::run;
 use crate::control_plane::{
-    ACCOUNT, Cluster, ControlPlane, Signal, borrow, free_port, get, node, pod, wait_for,
+    ACCOUNT, Cluster, ControlPlane, KUBE_SCHEDULER, Signal, borrow, free_port, node, pod, wait_for,
 };
 use crate::storage::{
     BY_HAND, HOST, STAND_IN, create_claim, create_class, create_volume, from_claim,
@@ -272,7 +273,9 @@ fn the_daemon_answers_the_probes_and_stops_in_time() {
     let plane = borrow();
     let manifests = Manifests::read();
     manifests.apply(&plane.cluster());
+    plane.cluster().apply(READER);
     let container = manifests.container();
+    assert!(manifests.arguments().contains(&"--secure-port=10261".to_owned()));
     let config = folder().join(&manifests.config_map.1[0]);
     let port = free_port();
     let mut arguments = manifests.arguments();
@@ -280,14 +283,17 @@ fn the_daemon_answers_the_probes_and_stops_in_time() {
     for argument in &mut arguments {
         *argument = argument.replace(&mounted, config.to_str().unwrap());
     }
-    arguments.push(format!("--http-port={port}"));
+    arguments.push(format!("--secure-port={port}"));
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let mut daemon = plane.start_quorate(&arguments);
     for probe in ["readinessProbe", "livenessProbe"] {
         let path = container[probe]["httpGet"]["path"].as_str().unwrap();
-        wait_for(path, SOON, || (get(port, path)?.0 == 200).then_some(()));
+        assert_eq!(container[probe]["httpGet"]["scheme"], "HTTPS");
+        wait_for(path, SOON, || (get(port, path, None)?.code == 200).then_some(()));
     }
-    let (code, metrics) = get(port, "/metrics").unwrap();
+    assert_eq!(get(port, "/metrics", None).unwrap().code, 401);
+    let Answer { code, body: metrics, .. } =
+        get(port, "/metrics", Some(&token(&plane, KUBE_SCHEDULER))).unwrap();
     assert_eq!(code, 200);
     // There can be more than one list if the API server did not know its newest version in time.
     assert!(metrics.contains("\nquorate_watch_lists_total{kind=\"pods\"} "), "{metrics}");

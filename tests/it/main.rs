@@ -87,6 +87,8 @@ mod pod_groups;
 #[cfg(feature = "kubernetes")]
 mod policies;
 #[cfg(feature = "kubernetes")]
+mod ports;
+#[cfg(feature = "kubernetes")]
 mod preemption;
 #[cfg(feature = "kubernetes")]
 mod progress;

@@ -93,7 +93,7 @@ fn start_as_deployed(plane: &ControlPlane, cluster: &Cluster) -> Process {
     let deployed = spec["containers"][0]["args"].as_array().unwrap().iter();
     let mut arguments: Vec<&str> = deployed.map(|argument| argument.as_str().unwrap()).collect();
     arguments.retain(|argument| !argument.starts_with("--config="));
-    arguments.extend([config.as_str(), "--http-port=0"]);
+    arguments.extend([config.as_str(), "--http-port=0", "--secure-port=0"]);
     plane.start_quorate(&arguments)
 }
 

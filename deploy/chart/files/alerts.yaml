@@ -1,5 +1,5 @@
 # Alerts for Prometheus 2.42 or newer. The chart puts them into a PrometheusRule. Without the Prometheus
-# Operator, load this file as `rule_files`, and scrape Quorate with `honor_labels: true`. The chart
+# Operator, load this file as `rule_files`, and scrape Quorate as docs/watch.md shows. The chart
 # replaces the folder of the runbooks with `monitoring.runbookBaseUrl`, and gives its namespace to the
 # alerts that have none.
 #
@@ -27,8 +27,8 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: No replica of Quorate schedules pods.
-          description: Run `quorate check`.
+          summary: No replica of Quorate schedules pods, or Prometheus cannot read its metrics.
+          description: &unheard Run `quorate check`. If it finds no problem, see whether Prometheus uses HTTPS and a token that may get /metrics.
           runbook_url: docs/runbooks/QuorateNotScheduling.md
       - alert: QuorateNotWatching
         expr: |-
@@ -42,8 +42,8 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: No replica of Quorate watches the databases, so their alerts cannot fire.
-          description: Run `quorate check`.
+          summary: No replica of Quorate watches the databases, or Prometheus cannot read its metrics. So no alert about a database can fire.
+          description: *unheard
           runbook_url: docs/runbooks/QuorateNotWatching.md
       - alert: QuorateViewTooOld
         expr: min by (cluster, kind) (quorate_watch_staleness_seconds{kind=~"pods|nodes"}) > 90

@@ -53,6 +53,7 @@ the name of a value, its default, whether it has an effect, and what it needs fo
 {{- $repairs := ($v.repair).enabled }}
 {{- $isExtended := include "quorate.isExtended" . }}
 {{- $extension := "webhook.enabled, evictionGuard.enabled or apiService.enabled" }}
+{{- $usesHttps := include "quorate.usesHttps" . }}
 {{- $hasOwnPods := include "quorate.hasOwnPods" . }}
 {{- $ownPods := "holds.enabled or the placeholders of repair, outside of shadow mode" }}
 {{- $auditResources := dict "requests" (dict "cpu" "100m" "memory" "256Mi") "limits" (dict "memory" "1Gi") }}
@@ -91,8 +92,10 @@ the name of a value, its default, whether it has an effect, and what it needs fo
   (list "forecast.resources" $auditResources ($v.forecast).enabled "forecast.enabled")
   (list "forecast.podLabels" dict ($v.forecast).enabled "forecast.enabled")
   (list "forecast.podAnnotations" dict ($v.forecast).enabled "forecast.enabled")
-  (list "https.secretName" "" $v.https.enabled "https.enabled")
-  (list "https.monitorConfig" (dict "insecureSkipVerify" true) (and $v.https.enabled $v.monitoring.serviceMonitor) "https.enabled and monitoring.serviceMonitor")
+  (list "https.enabled" true (not $usesHttps) "--reset-then-reuse-values, so the metrics need HTTPS and a token")
+  (list "https.secretName" "" $usesHttps "https.enabled")
+  (list "https.monitorTokenSecret" "" (and $usesHttps $v.monitoring.serviceMonitor) "https.enabled and monitoring.serviceMonitor")
+  (list "https.monitorConfig" (dict "insecureSkipVerify" true) (and $usesHttps $v.monitoring.serviceMonitor) "https.enabled and monitoring.serviceMonitor")
   (list "monitoring.runbookBaseUrl" "" $v.monitoring.alerts "monitoring.alerts")
   (list "monitoring.labels" dict (or $v.monitoring.serviceMonitor $v.monitoring.alerts $v.monitoring.dashboard) "monitoring.serviceMonitor, monitoring.alerts or monitoring.dashboard")
   (list "networkPolicy.apiServerPorts" (list 443 6443) $v.networkPolicy.enabled "networkPolicy.enabled")

@@ -75,9 +75,16 @@ user, so that OpenShift can choose another one. */}}
 {{- toYaml $all }}
 {{- end }}
 
+{{/* Not empty if the endpoints use HTTPS, and the metrics need a token. `--reuse-values` passes on the defaults of
+the previous chart as if they were chosen. Those without monitorTokenSecret have `enabled: false`, which must not
+keep the metrics open. */}}
+{{- define "quorate.usesHttps" -}}
+{{- if not (and (eq (toJson .Values.https.enabled) "false") (hasKey .Values.https "monitorTokenSecret")) }}true{{ end }}
+{{- end }}
+
 {{/* The protocol of the endpoints, which is also the name of their port. */}}
 {{- define "quorate.protocol" -}}
-{{ ternary "https" "http" .Values.https.enabled }}
+{{ if include "quorate.usesHttps" . }}https{{ else }}http{{ end }}
 {{- end }}
 
 {{/* The namespace of holds; empty if there are none. */}}

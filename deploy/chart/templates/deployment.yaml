@@ -1,7 +1,8 @@
 {{- include "quorate.checkValues" . }}
 {{- include "quorate.checkLease" . }}
 {{- include "quorate.awaitOldNamespaces" . }}
-{{- $certificate := and .Values.https.enabled .Values.https.secretName }}
+{{- $usesHttps := include "quorate.usesHttps" . }}
+{{- $certificate := and $usesHttps .Values.https.secretName }}
 {{- $certManager := and (include "quorate.isExtended" .) ((.Values.extensions).certManager).enabled }}
 apiVersion: apps/v1
 kind: Deployment
@@ -98,7 +99,7 @@ spec:
           image: {{ include "quorate.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           {{- $protocol := include "quorate.protocol" . }}
-          {{- $scheme := ternary ", scheme: HTTPS" "" .Values.https.enabled }}
+          {{- $scheme := and $usesHttps ", scheme: HTTPS" }}
           args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level={{ .Values.logLevel }}
             {{- include "quorate.leaseFlags" . }}
             {{- include "quorate.modeFlags" . }}
@@ -106,7 +107,7 @@ spec:
             {{- include "quorate.ownPodFlags" . }}
             {{- if .Values.presets }}, --presets=/etc/quorate-presets{{ end }}
             {{- include "quorate.extensionFlags" . }}
-            {{- if .Values.https.enabled }}, --secure-port=10261{{ end }}
+            {{- if $usesHttps }}, --secure-port=10261{{ else }}, --http-port=10261{{ end }}
             {{- if $certificate }}, --tls-cert-file=/etc/quorate-tls/tls.crt, --tls-private-key-file=/etc/quorate-tls/tls.key{{ end }}
             {{- range .Values.extraArgs }}, {{ toJson . }}{{ end }}]
           ports:

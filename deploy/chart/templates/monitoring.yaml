@@ -40,12 +40,17 @@ spec:
           regex: quorate_repair_evictions_total;(.+)
           targetLabel: exported_pod
           action: replace
-      {{- if .Values.https.enabled }}
+      {{- if include "quorate.usesHttps" . }}
       scheme: https
       tlsConfig:
         {{- toYaml .Values.https.monitorConfig | nindent 8 }}
+      {{- with .Values.https.monitorTokenSecret }}
+      authorization:
+        credentials: { name: {{ quote . }}, key: token }
+      {{- else }}
       # The token of Prometheus.
       bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+      {{- end }}
       {{- end }}
 {{- end }}
 {{- if .Values.monitoring.alerts }}

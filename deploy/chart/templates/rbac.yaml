@@ -129,7 +129,7 @@ subjects:
     name: {{ include "quorate.serviceAccount" $ }}
     namespace: {{ .Release.Namespace }}
 {{- end }}
-{{- if .Values.https.enabled }}
+{{- if include "quorate.usesHttps" . }}
 ---
 # To ask the API server who can read the metrics.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -119,7 +119,7 @@ pub(crate) fn inspect_installation(
         objects.autoscalers = Autoscalers::read(client, scheduling, all_pods).await;
         objects.jobs = jobs::try_all(client).await?;
         objects.only_shadows = scheduling.is_none() && !pods.is_empty();
-        let account = scheduling.or(pods.first()).map(SchedulerPod::of);
+        let account = scheduling.or(pods.first());
         let replicas: Vec<SchedulerPod> = pods.iter().map(SchedulerPod::of).collect();
 
         let leases = list_if_allowed(client, LEASES).await?;
@@ -150,9 +150,13 @@ pub(crate) fn inspect_installation(
         if objects.only_shadows {
             needed.retain(|permission| ["get", "list", "watch"].contains(&&*permission.verb));
         }
-        let missing_permissions = match &account {
+        if account.is_some_and(|pod| Flags::of(pod).has("--secure-port")) {
+            needed.push(Permission::to_create("authentication.k8s.io", "tokenreviews"));
+            needed.push(Permission::to_create("authorization.k8s.io", "subjectaccessreviews"));
+        }
+        let missing_permissions = match account.map(SchedulerPod::of) {
             Some(pod) => {
-                missing(client, pod, needed).await.map_err(failed("subjectaccessreviews"))?
+                missing(client, &pod, needed).await.map_err(failed("subjectaccessreviews"))?
             }
             None => None,
         };
@@ -308,14 +312,18 @@ fn permissions(manifests: &str, kind: &str) -> Vec<Permission> {
 }
 
 impl Permission {
-    fn to_create_pods(namespace: &str) -> Self {
+    fn to_create(group: &str, resource: &str) -> Self {
         Self {
-            group: String::new(),
-            resource: "pods".into(),
+            group: group.into(),
+            resource: resource.into(),
             verb: "create".into(),
-            namespace: Some(namespace.into()),
+            namespace: None,
             name: None,
         }
+    }
+
+    fn to_create_pods(namespace: &str) -> Self {
+        Self { namespace: Some(namespace.into()), ..Self::to_create("", "pods") }
     }
 
     /// The `ResourceAttributes` of a review.

@@ -1,13 +1,10 @@
 //! The endpoints for liveness, readiness and metrics, over HTTP or HTTPS.
 
-use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 
 use http::header::{ALLOW, CONTENT_TYPE, WWW_AUTHENTICATE};
 use http::request::Parts;
 use http::{HeaderMap, Method, Response, StatusCode};
-use tokio::net::TcpListener;
 
 use super::health::Health;
 use super::readers::{AccessDenial, Readers};
@@ -26,17 +23,6 @@ pub(super) struct Endpoints {
     pub(super) clock: Clock,
     /// Who may read the metrics. If it is missing, everybody may.
     pub(super) readers: Option<Arc<Readers>>,
-}
-
-/// Listens on all addresses, because the kubelet and Prometheus are outside. An IPv6 socket also
-/// accepts IPv4, but needs a machine with IPv6.
-pub(super) async fn bind(port: u16) -> io::Result<TcpListener> {
-    match TcpListener::bind((Ipv6Addr::UNSPECIFIED, port)).await {
-        Err(error) if error.kind() != io::ErrorKind::AddrInUse => {
-            TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).await
-        }
-        bound => bound,
-    }
 }
 
 impl Endpoints {
@@ -96,22 +82,4 @@ fn refuse(refusal: AccessDenial) -> Responded {
 
 fn text(status: StatusCode) -> http::response::Builder {
     Response::builder().status(status).header(CONTENT_TYPE, TEXT_TYPE)
-}
-
-#[cfg(test)]
-mod tests {
-    use tokio::net::TcpStream;
-
-    use super::*;
-
-    #[tokio::test]
-    async fn the_endpoints_are_reached_by_either_protocol() {
-        let listener = bind(0).await.unwrap();
-        let port = listener.local_addr().unwrap().port();
-        TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await.unwrap();
-        // Skips IPv6 on a machine without it.
-        if TcpListener::bind((Ipv6Addr::LOCALHOST, 0)).await.is_ok() {
-            TcpStream::connect((Ipv6Addr::LOCALHOST, port)).await.unwrap();
-        }
-    }
 }

@@ -22,6 +22,7 @@ mod http;
 mod listener;
 mod outage;
 mod pages;
+mod ports;
 mod questions;
 mod readers;
 mod recorder;
@@ -39,10 +40,8 @@ use std::time::Duration;
 use futures::FutureExt;
 use itertools::Itertools;
 use kube::Client;
-use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, oneshot, watch};
-use tokio_rustls::TlsAcceptor;
 
 use self::calls::CallSender;
 use self::certificate::CertificateError;
@@ -56,8 +55,8 @@ use self::extension::{ExtensionSettings, SHUTDOWN_DELAY, Surroundings};
 use self::feed::{FeedContext, FeedRunner, FeedSource};
 use self::health::Health;
 use self::http::Endpoints;
+pub(crate) use self::ports::{Http, Https, Ports};
 use self::questions::Questions;
-use self::readers::Readers;
 use self::recorder::Recorder;
 use self::reports::ReportWriter;
 use self::shadow::ShadowLog;
@@ -90,10 +89,7 @@ const NOT_SUCCEEDED: &str = "status.phase!=Succeeded";
 /// The options of the daemon.
 #[derive(Debug)]
 pub(crate) struct Options {
-    /// The port of the endpoints without encryption; 0 for none.
-    pub http_port: u16,
-    /// The endpoints with encryption; none if they are off.
-    pub https: Option<Https>,
+    pub ports: Ports,
     pub record: Option<RecordingOptions>,
     /// How often the cache is compared with a consistent list; none for never.
     pub audit_every: Option<Duration>,
@@ -103,14 +99,6 @@ pub(crate) struct Options {
     pub candidacy: Option<Candidacy>,
     /// The failure domains for reports about groups.
     pub topology: Topology,
-}
-
-/// The endpoints with encryption and authentication.
-#[derive(Debug)]
-pub(crate) struct Https {
-    pub port: u16,
-    /// The certificate; none to create one.
-    pub files: Option<CertificateFiles>,
 }
 
 /// The settings of leader election. The durations are already validated.
@@ -136,8 +124,8 @@ pub(crate) enum DaemonError {
     Connect(#[from] ConnectError),
     #[error("failed to start the runtime")]
     Runtime(#[source] io::Error),
-    #[error("failed to listen on port {port}")]
-    Listen { port: u16, source: io::Error },
+    #[error("failed to listen on port {port} of {address}")]
+    Listen { port: u16, address: String, source: io::Error },
     #[error(transparent)]
     Certificate(#[from] CertificateError),
     #[error("failed to write the recording {}", path.display())]
@@ -199,7 +187,7 @@ async fn schedule(
     let clients = Clients::new(connection).await?;
     let recorder = options.record.map(|record| create_recording(record, &scheduler)).transpose()?;
     let endpoints = Endpoints { health: health.clone(), clock, readers: None };
-    serve_endpoints(options.http_port, options.https, endpoints, &clients.reading, &tasks).await?;
+    options.ports.serve(endpoints, &clients.reading, &tasks).await?;
 
     let candidate = match &options.shadow {
         Some(_) => ElectionHandle::never(clock),
@@ -210,7 +198,7 @@ async fn schedule(
     let ElectionHandle { tenure, standings, leader, .. } = &candidate;
     let (questions, asked) = Questions::new(health.clone(), clock);
     if let Some(settings) = extension {
-        let listener = listen(settings.port).await?;
+        let listener = options.ports.listen(settings.port).await?;
         let leader = leader.clone();
         let surroundings = Surroundings { client: clients.extending, questions, leader, is_ending };
         extension::start(settings, listener, surroundings, &scheduler.presets, &tasks)?;
@@ -371,39 +359,6 @@ fn on_its_own_thread(driver: Driver) -> Result<oneshot::Receiver<DriverEnd>, Dae
         })
         .map_err(DaemonError::Runtime)?;
     Ok(ended)
-}
-
-async fn listen(port: u16) -> Result<TcpListener, DaemonError> {
-    http::bind(port).await.map_err(|source| DaemonError::Listen { port, source })
-}
-
-async fn serve_endpoints(
-    http_port: u16,
-    https: Option<Https>,
-    endpoints: Endpoints,
-    client: &Client,
-    tasks: &Tasks,
-) -> Result<(), DaemonError> {
-    if http_port != 0 {
-        let listener = listen(http_port).await?;
-        tasks.start("endpoints", listener::serve(listener, None, endpoints.clone()));
-    }
-    let Some(https) = https else { return Ok(()) };
-
-    let settings = match https.files {
-        Some(files) => {
-            let (settings, renewal) = certificate::from_files(files)?;
-            tasks.start("certificate", renewal.run());
-            settings
-        }
-        None => certificate::self_signed(&instance())?,
-    };
-    let acceptor = TlsAcceptor::from(Arc::new(settings));
-    let listener = listen(https.port).await?;
-    let readers = Some(Arc::new(Readers::new(client.clone(), endpoints.clock)));
-    let endpoints = Endpoints { readers, ..endpoints };
-    tasks.start("HTTPS endpoints", listener::serve(listener, Some(acceptor), endpoints));
-    Ok(())
 }
 
 fn create_recording(

@@ -13,7 +13,7 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, ClientConnection, DigitallySignedStruct, SignatureScheme, StreamOwned};
 use serde_json::{Value, json};
 
-use super::{objects, render};
+use super::{objects, pod_spec, render};
 use crate::control_plane::{ControlPlane, KUBE_SCHEDULER, QUORATE, borrow, free_port, wait_for};
 
 const SOON: Duration = Duration::from_secs(60);
@@ -24,7 +24,7 @@ const CRDS: [&str; 2] = [
 ];
 
 /// Allows kube-scheduler to read metrics. Nobody else needs it here.
-const READER: &str = "
+pub const READER: &str = "
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: metrics-reader }
@@ -78,14 +78,14 @@ impl ServerCertVerifier for AcceptAll {
     }
 }
 
-struct Answer {
-    code: u16,
-    body: String,
+pub struct Answer {
+    pub code: u16,
+    pub body: String,
     certificate: CertificateDer<'static>,
 }
 
 /// Sends a GET; none without an answer.
-fn get(port: u16, path: &str, token: Option<&str>) -> Option<Answer> {
+pub fn get(port: u16, path: &str, token: Option<&str>) -> Option<Answer> {
     let settings = ClientConfig::builder_with_provider(Arc::new(default_provider()))
         .with_safe_default_protocol_versions()
         .unwrap()
@@ -112,7 +112,7 @@ fn get(port: u16, path: &str, token: Option<&str>) -> Option<Answer> {
     })
 }
 
-fn token(plane: &ControlPlane, user: &str) -> String {
+pub fn token(plane: &ControlPlane, user: &str) -> String {
     let kubeconfig = fs::read_to_string(plane.kubeconfig(user)).unwrap();
     let kubeconfig: Value = serde_json::from_str(&kubeconfig).unwrap();
     kubeconfig["users"][0]["user"]["token"].as_str().unwrap().to_owned()
@@ -121,7 +121,7 @@ fn token(plane: &ControlPlane, user: &str) -> String {
 #[test]
 #[ignore = "needs the control plane"]
 fn the_chart_mounts_the_certificate_and_probes_with_https() {
-    let https = "https={\"enabled\": true, \"secretName\": \"own\"}";
+    let https = "https.secretName=\"own\"";
     let objects = objects(&["image.repository=\"quorate\"", https]);
     let deployment = objects.iter().find(|object| object["kind"] == "Deployment").unwrap();
     let pod = &deployment["spec"]["template"]["spec"];
@@ -147,7 +147,7 @@ fn the_chart_mounts_the_certificate_and_probes_with_https() {
 fn only_who_may_get_the_metrics_gets_them() {
     let plane = borrow();
     let cluster = plane.cluster();
-    let manifests = render(&["image.repository=\"quorate\"", "https={\"enabled\": true}"]);
+    let manifests = render(&["image.repository=\"quorate\""]);
     cluster.create_namespace("quorate-system");
     for (_, manifest) in manifests.iter().filter(|(source, _)| source == "rbac.yaml") {
         cluster.apply(manifest);
@@ -179,6 +179,29 @@ fn only_who_may_get_the_metrics_gets_them() {
     let reviews = plane.audit().into_iter().filter(|entry| entry.resource == "tokenreviews");
     let reviews = reviews.filter(|entry| entry.user.ends_with(":quorate")).count();
     assert!((3..=6).contains(&reviews), "{reviews}");
+}
+
+#[test]
+#[ignore = "needs Kubernetes"]
+fn the_service_monitor_sends_a_token_unless_https_is_turned_off() {
+    let check = |value: &str, flag: &str, expected: Value| {
+        let objects = objects(&["image.repository=\"q\"", "monitoring.serviceMonitor=true", value]);
+        let container = &pod_spec(&objects)["containers"][0];
+        assert!(container["args"].as_array().unwrap().contains(&json!(flag)), "{container}");
+
+        let monitor = objects.iter().find(|object| object["kind"] == "ServiceMonitor").unwrap();
+        let endpoint = &monitor["spec"]["endpoints"][0];
+        assert_eq!(endpoint["port"], container["ports"][0]["name"]);
+        let fields = ["scheme", "bearerTokenFile", "authorization"].map(|name| &endpoint[name]);
+        assert_eq!(json!(fields), expected, "{value}");
+    };
+    let file = "/var/run/secrets/kubernetes.io/serviceaccount/token";
+    for value in ["shadow.enabled=false", "shadow.enabled=true", "https.enabled=null"] {
+        check(value, "--secure-port=10261", json!(["https", file, null]));
+    }
+    let secret = json!(["https", null, {"credentials": {"name": "own", "key": "token"}}]);
+    check("https.monitorTokenSecret=\"own\"", "--secure-port=10261", secret);
+    check("https.enabled=false", "--http-port=10261", json!([null, null, null]));
 }
 
 /// Writes a new certificate, and returns it.

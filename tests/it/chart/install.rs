@@ -22,7 +22,7 @@ const SOON: Duration = Duration::from_secs(60);
 const AUDIT: &str = "quorate-audit";
 /// Everything that is off by default.
 const EVERYTHING: &str = "admission.enabled=true,audit.enabled=true,networkPolicy.enabled=true,\
-    https.enabled=true,repair.enabled=true,flowSchema.enabled=true,\
+    repair.enabled=true,flowSchema.enabled=true,\
     webhook.enabled=true,evictionGuard.enabled=true,apiService.enabled=true,\
     monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.dashboard=true";
 

@@ -127,6 +127,7 @@ fn start_replica(plane: &ControlPlane, release: Release) -> Process {
         match argument.as_str().unwrap() {
             OWN_LEASE if imitates => command.arg("--leader-elect-resource-namespace=kube-system"),
             flag if flag.starts_with("--config=") => command.arg("--config").arg(&config),
+            flag if flag.contains("-port=") => continue,
             flag => command.arg(flag),
         };
     }
@@ -255,6 +256,7 @@ fn upgrade_and_roll_back(replicas: &mut Replicas<'_>, tool: Tool) {
         }
     }
     shell(plane, &tool.command(plane, Release::New));
+    assert!(deployment(plane)["spec"].to_string().contains("--secure-port"), "open metrics");
     replicas.roll(Release::New);
     if tool == Tool::Kubectl {
         shell(plane, steps(&["delete clusterrole"])[0]);

@@ -8,7 +8,7 @@ mod defaults;
 mod drift;
 mod extenders;
 mod holds;
-mod https;
+pub mod https;
 mod install;
 mod jobs;
 mod krew;
@@ -104,14 +104,15 @@ fn pod_spec(objects: &[Value]) -> &Value {
 }
 
 /// The flags of the scheduler after those that it always has.
-fn added_flags(objects: &[Value]) -> &[Value] {
+fn added_flags(objects: &[Value]) -> Vec<Value> {
     let flags = &pod_spec(objects)["containers"][0]["args"].as_array().unwrap()[4..];
     let flags = flags
         .strip_prefix(&[json!("--leader-elect-own-namespace=quorate-system")])
         .unwrap_or(flags);
-    flags
+    let flags = flags
         .strip_prefix(&[json!("--placeholder-priority-class=quorate-placeholder")])
-        .unwrap_or(flags)
+        .unwrap_or(flags);
+    flags.iter().filter(|flag| *flag != "--secure-port=10261").cloned().collect()
 }
 
 /// Creates a pod of the Deployment, for tests in which no controller runs.

@@ -54,4 +54,8 @@ fn a_release_in_shadow_mode_compares_decisions_and_passes_the_check() {
     let mut found = problems(&plane);
     found.retain(|check| check["name"] != "scheduler");
     assert_eq!(found, Vec::<Value>::new());
+
+    shell(&plane, "kubectl delete clusterrolebinding quorate-metrics");
+    let text = "the ServiceAccount may not create subjectaccessreviews, create tokenreviews";
+    wait_for(text, SOON, || problems(&plane).into_iter().find(|check| check["text"] == text));
 }

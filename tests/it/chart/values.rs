@@ -129,12 +129,14 @@ fn a_value_without_an_effect_gets_a_warning_that_names_what_it_needs() {
         (r#"audit.resources={"limits": {"memory": "2Gi"}}"#, "audit.enabled"),
         (r#"https.secretName="own""#, "https.enabled"),
         (r#"https.monitorConfig={"serverName": "quorate"}"#, "https.enabled"),
+        (r#"https.monitorTokenSecret="own""#, "https.enabled"),
         (r#"monitoring.runbookBaseUrl="https://wiki.example""#, "monitoring.alerts"),
         (r#"monitoring.labels={"release": "prometheus"}"#, "monitoring.serviceMonitor"),
         ("networkPolicy.apiServerPorts=[443]", "networkPolicy.enabled"),
         (r#"networkPolicy.apiServerCidrs=["10.0.0.0/8"]"#, "networkPolicy.enabled"),
     ];
-    let off = [IMAGE, "holds.enabled=false", "customResources.enabled=false"];
+    let off =
+        [IMAGE, "holds.enabled=false", "customResources.enabled=false", "https.enabled=false"];
     let notes = super::notes(&[&off[..], &needs.map(|(value, _)| value)].concat());
     for (value, switch) in needs {
         let (name, _) = value.split_once('=').unwrap();

@@ -282,6 +282,6 @@ fn install(cluster: &Cluster, values: &[&str]) -> Vec<String> {
     let deployment = objects.iter().find(|object| object["kind"] == "Deployment").unwrap();
     let arguments = deployment["spec"]["template"]["spec"]["containers"][0]["args"].clone();
     let mut arguments: Vec<String> = serde_json::from_value(arguments).unwrap();
-    arguments.retain(|flag| !flag.starts_with("--config="));
+    arguments.retain(|flag| !flag.starts_with("--config=") && !flag.contains("-port="));
     arguments
 }
