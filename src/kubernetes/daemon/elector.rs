@@ -14,6 +14,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::Instant as Point;
 
 use super::DaemonError;
+use super::health::Health;
 use super::outage::Outage;
 use crate::kubernetes::answer::{HttpAnswer, ask, decode};
 use crate::kubernetes::clock::Clock;
@@ -117,6 +118,7 @@ impl Elector {
     /// Fails if the lease is lost, or if another Lease would give the same pods a second leader.
     pub(super) async fn run(
         mut self,
+        health: &Health,
         mut resign: oneshot::Receiver<()>,
     ) -> Result<bool, DaemonError> {
         let mut resigned = false;
@@ -133,6 +135,7 @@ impl Elector {
                     self.standing.send_replace(Standing::Lost);
                     return Err(DaemonError::RivalLease { namespace, name: self.place.name });
                 }
+                health.set_may_have_rival(false);
                 is_alone = self.object.is_some();
             }
 

@@ -11,11 +11,14 @@ use crate::watch::SILENCE_MAX;
 /// After this long without a turn, the daemon counts as stuck.
 const STUCK_AFTER: Duration = Duration::from_secs(120);
 
-/// Written by the feeds and the driver, and read by the endpoints.
+/// Written by the feeds, the driver and the elector, and read by the endpoints.
 #[derive(Debug, Default)]
 pub(super) struct Health {
     feeds: [FeedHealth; Kind::ALL.len()],
     turned: AtomicU64,
+    /// Whether a rival may still keep this replica from leading. As long as it is unready for this
+    /// reason, a rolling update leaves the old leader alone.
+    may_have_rival: AtomicBool,
 }
 
 /// The feed of one kind.
@@ -41,6 +44,10 @@ impl Health {
         self.turned.store(at.0, Ordering::Relaxed);
     }
 
+    pub(super) fn set_may_have_rival(&self, may_have_rival: bool) {
+        self.may_have_rival.store(may_have_rival, Ordering::Relaxed);
+    }
+
     pub(super) fn is_alive(&self, now: Instant) -> bool {
         now.since(Instant(self.turned.load(Ordering::Relaxed))) < STUCK_AFTER
     }
@@ -57,7 +64,11 @@ impl Health {
                 None
             }
         };
-        Kind::WATCHED.iter().copied().filter_map(complaint).collect()
+        let mut complaints = Vec::from_iter(Kind::WATCHED.iter().copied().filter_map(complaint));
+        if self.may_have_rival.load(Ordering::Relaxed) {
+            complaints.push("leases have not been listed yet".to_owned());
+        }
+        complaints
     }
 
     /// Updates the metrics on the age of each kind.

@@ -192,7 +192,8 @@ async fn schedule(
     let candidate = match &options.shadow {
         Some(_) => ElectionHandle::never(clock),
         None => {
-            ElectionHandle::start(options.candidacy, &scheduler, clients.electing, clock, &tasks)
+            let client = clients.electing;
+            ElectionHandle::start(options.candidacy, &scheduler, client, clock, &health, &tasks)
         }
     };
     let ElectionHandle { tenure, standings, leader, .. } = &candidate;
@@ -266,6 +267,7 @@ impl ElectionHandle {
         scheduler: &Scheduler,
         client: Client,
         clock: Clock,
+        health: &Arc<Health>,
         tasks: &Tasks,
     ) -> Self {
         let Some(candidacy) = candidacy else {
@@ -295,9 +297,11 @@ impl ElectionHandle {
         let leader = elector.sign();
         let (resign, asked) = oneshot::channel();
         let (done, result) = oneshot::channel();
+        let health = health.clone();
+        health.set_may_have_rival(true);
         tasks.start("elector", async move {
             // There is no receiver if the daemon has already ended.
-            _ = done.send(elector.run(asked).await);
+            _ = done.send(elector.run(&health, asked).await);
         });
         Self { tenure, standings, leader, elector: Some((resign, result)) }
     }

@@ -3,15 +3,19 @@
 use std::fs;
 
 use k8s_openapi::api::coordination::v1::Lease;
+use serde_json::{Value, json};
 
 use super::{CHART, IMAGE, NAMESPACE};
 use crate::check::live::{SOON, shell, try_shell};
-use crate::control_plane::{ADMIN, ControlPlane, Options, Process, Signal, User, wait_for};
+use crate::control_plane::{
+    ADMIN, ControlPlane, Options, Process, Signal, User, free_port, get, wait_for,
+};
 
 const LEADS: &str = "This process is the leader.";
 /// The namespace of the release, and the user of its ServiceAccount.
 const INFRA: &str = "infra";
 const REPLICA: &str = "replica";
+const OWN_LEASE: &str = "--leader-elect-own-namespace=infra";
 
 /// The chart is in `infra`, and the default namespace of the Lease exists too.
 fn install() -> ControlPlane {
@@ -29,7 +33,7 @@ fn start(plane: &ControlPlane, user: &str, flags: &[&str]) -> Process {
 }
 
 fn start_replica(plane: &ControlPlane) -> Process {
-    start(plane, REPLICA, &["--leader-elect-own-namespace=infra"])
+    start(plane, REPLICA, &[OWN_LEASE])
 }
 
 fn has_led(daemon: &Process) -> bool {
@@ -54,7 +58,7 @@ fn the_second_daemon_for_a_scheduler_name_refuses_to_start() {
     assert!(cluster.get::<Lease>(NAMESPACE, "quorate").is_none());
 
     // The advice of the error.
-    let mut bare = start(&plane, ADMIN, &["--leader-elect-own-namespace=infra"]);
+    let mut bare = start(&plane, ADMIN, &[OWN_LEASE]);
     replica.end(Signal::Term);
     bare.wait_for_line(LEADS, SOON);
     bare.end(Signal::Term);
@@ -67,7 +71,7 @@ fn the_second_daemon_for_a_scheduler_name_refuses_to_start() {
     let file = plane.file("other.yaml");
     let head = "apiVersion: quorate.dev/v1alpha1\nkind: SchedulerConfiguration";
     fs::write(&file, format!("{head}\nprofiles: [{{schedulerName: other}}]")).unwrap();
-    let other = ["--leader-elect-own-namespace=infra", &format!("--config={}", file.display())];
+    let other = [OWN_LEASE, &format!("--config={}", file.display())];
     start(&plane, REPLICA, &other).wait_for_line(LEADS, SOON);
 }
 
@@ -93,20 +97,28 @@ fn of_daemons_that_start_at_once_at_most_one_leads() {
 
 #[test]
 #[ignore = "needs the control plane"]
-fn a_daemon_that_may_not_look_for_rivals_does_not_lead() {
+fn a_daemon_that_may_not_look_for_rivals_neither_leads_nor_is_ready() {
     let plane = install();
-    shell(&plane, "kubectl delete clusterrolebinding quorate");
-    let question =
-        "kubectl auth can-i list leases/quorate -A --as system:serviceaccount:infra:replica";
+    let role = shell(&plane, "kubectl get clusterrole quorate --output json");
+    let mut role: Value = serde_json::from_str(&role).unwrap();
+    role["rules"].as_array_mut().unwrap().retain(|rule| rule["resources"] != json!(["leases"]));
+    shell(&plane, &format!("kubectl patch clusterrole quorate --patch '{role}'"));
+    let question = "kubectl auth can-i list leases/quorate --all-namespaces";
+    let question = format!("{question} --as system:serviceaccount:{INFRA}:{REPLICA}");
     wait_for("the end of the right", SOON, || {
-        (!try_shell(&plane, question).status.success()).then_some(())
+        (!try_shell(&plane, &question).status.success()).then_some(())
     });
 
-    let mut replica = start_replica(&plane);
+    let port = free_port();
+    let mut replica = start(&plane, REPLICA, &[OWN_LEASE, &format!("--http-port={port}")]);
     replica.wait_for_line("Cannot lead without a list of the Leases", SOON);
+    let unready = (503, "leases have not been listed yet\n".to_owned());
+    wait_for("the last complaint", SOON, || get(port, "/readyz").filter(|it| *it == unready));
     assert!(plane.cluster().get::<Lease>(INFRA, "quorate").is_none());
 
-    let binding = "kubectl create clusterrolebinding quorate --clusterrole=quorate";
+    shell(&plane, "kubectl create clusterrole leases --verb=list --resource=leases");
+    let binding = "kubectl create clusterrolebinding leases --clusterrole=leases";
     shell(&plane, &format!("{binding} --serviceaccount={INFRA}:{REPLICA}"));
     replica.wait_for_line(LEADS, SOON);
+    wait_for("a ready replica", SOON, || get(port, "/readyz").filter(|(code, _)| *code == 200));
 }
