@@ -18,6 +18,7 @@ REPOSITORY = Path(__file__).parents[2]
 CLUSTER = os.environ.get("CLUSTER", "default")
 STATE = REPOSITORY / "target/nodes/clusters" / CLUSTER
 LOGS = REPOSITORY / "target/nodes/logs" / CLUSTER
+SERVER = "10.77.0.1"
 
 # The namespace of all databases and applications.
 NAMESPACE = "shop"
@@ -133,7 +134,7 @@ def apply(*objects: Json) -> None:
 
 
 def send(method: str, path: str, body: Json | None = None) -> http.client.HTTPResponse:
-    connection = http.client.HTTPSConnection("10.77.0.1", 6443, context=_login())
+    connection = http.client.HTTPSConnection(SERVER, 6443, context=_login())
     headers = {"Content-Type": "application/json", "Connection": "close"}
     connection.request(method, path, json.dumps(body) if body else None, headers)
     return connection.getresponse()

@@ -7,6 +7,7 @@ PrometheusRule of the chart into a configuration. One Alertmanager notifies the 
 import atexit
 import json
 import subprocess
+import textwrap
 import threading
 import time
 import urllib.parse
@@ -17,6 +18,7 @@ from pathlib import Path
 
 import kube
 import quorate
+import scraper
 from checks import say, wait_until, within
 from kube import Json, manifest
 
@@ -38,6 +40,19 @@ class Release:
         with urllib.request.urlopen(f"http://{HOST}:{self.port}/api/v1/query?{query}") as answer:
             return list(json.load(answer)["data"]["result"])
 
+    def has(self, expression: str) -> bool:
+        """False also while Prometheus starts."""
+        try:
+            return bool(self.query(expression))
+        except OSError:
+            return False
+
+    def errors(self) -> list[str]:
+        """Why the last scrape of each replica has failed."""
+        with urllib.request.urlopen(f"http://{HOST}:{self.port}/api/v1/targets") as answer:
+            targets = json.load(answer)["data"]["activeTargets"]
+        return [it["lastError"] for it in targets if it["labels"]["job"] == self.name]
+
     def firing(self, alert: str) -> list[Json]:
         return self.query(f'ALERTS{{alertname="{alert}", alertstate="firing"}}')
 
@@ -45,6 +60,8 @@ class Release:
 SCHEDULING = Release("quorate", quorate.NAMESPACE, 9090)
 WATCHING = Release("watcher", "watching", 9091)
 RELEASES = (SCHEDULING, WATCHING)
+# The release that schedules, as a Prometheus with the scrape job of the manual sees it.
+PLAIN = Release(SCHEDULING.name, SCHEDULING.namespace, 9092)
 
 # For each release, lines such as `firing QuorateDatabaseDown shop/orders`.
 notifications: dict[str, list[str]] = {release.name: [] for release in RELEASES}
@@ -67,17 +84,20 @@ class Receiver(BaseHTTPRequestHandler):
 
 def install(forecast_schedule: str) -> None:
     """The charts have their defaults, except for the alerts and the forecast."""
+    scraper.allow()
+    install_chart(quorate.CHART, f"forecast.enabled=true,forecast.schedule={forecast_schedule}")
+
+
+def install_chart(chart: Path, more_values: str) -> None:
     kube.apply(_definition("ServiceMonitor"), _definition("PrometheusRule"))
     kube.kubectl("wait", "crd", "--all", "--for=condition=Established")
-    values = (
-        "monitoring.serviceMonitor=true,monitoring.alerts=true",
-        f"forecast.enabled=true,forecast.schedule={forecast_schedule}",
-    )
-    quorate.install(quorate.PAUSE_IMAGE, *values)
+    values = ("monitoring.serviceMonitor=true,monitoring.alerts=true", more_values)
+    quorate.install(quorate.PAUSE_IMAGE, *values, chart=chart)
     settings = [f"--set={value}" for value in (quorate.IMAGE, "shadow.enabled=true", *values)]
-    place = (WATCHING.name, quorate.CHART, f"--namespace={WATCHING.namespace}")
+    place = (WATCHING.name, chart, f"--namespace={WATCHING.namespace}")
     kube.run("helm", "install", *place, "--create-namespace", "--wait", *settings)
 
+    scraper.log_in()
     threading.Thread(
         target=HTTPServer((HOST, RECEIVER), Receiver).serve_forever, daemon=True
     ).start()
@@ -87,6 +107,27 @@ def install(forecast_schedule: str) -> None:
     _start("kube-state-metrics", "kube-state-metrics", login, *address, "--resources=cronjobs")
     for release in RELEASES:
         _start_prometheus(release)
+
+
+def reconfigure(release: Release) -> None:
+    """Lets Prometheus follow a change of the release's ServiceMonitor and PrometheusRule."""
+    _configure(release)
+    urllib.request.urlopen(f"http://{HOST}:{release.port}/-/reload", data=b"").close()
+
+
+def start_plain_prometheus() -> None:
+    file = kube.STATE / "plain.yaml"
+    job = textwrap.indent(scraper.job(), "  ")
+    file.write_text(f"global: {{scrape_interval: 10s}}\nscrape_configs:\n-\n{job}")
+    command = [
+        f"{PROGRAMS.parent}/prometheus/bin/prometheus",
+        f"--config.file={file}",
+        f"--storage.tsdb.path={kube.STATE / 'plain'}",
+        f"--web.listen-address={HOST}:{PLAIN.port}",
+    ]
+    as_in_a_pod = {"KUBERNETES_SERVICE_HOST": kube.SERVER, "KUBERNETES_SERVICE_PORT": "6443"}
+    with (kube.LOGS / "plain-prometheus").open("w") as log:
+        atexit.register(subprocess.Popen(command, stderr=log, env=as_in_a_pod).kill)
 
 
 def await_notification(line: str, seconds: float) -> None:
@@ -122,7 +163,7 @@ def _start_alertmanager() -> None:
     )
 
 
-def _start_prometheus(release: Release) -> None:
+def _configure(release: Release) -> str:
     def spec(plural: str) -> Json:
         path = f"/apis/{GROUP}/v1/namespaces/{release.namespace}/{plural}/{release.name}"
         return dict(kube.get(path)["spec"])
@@ -138,21 +179,21 @@ def _start_prometheus(release: Release) -> None:
         "alerting": {"alertmanagers": [alertmanager]},
         "scrape_configs": [own, state],
     }
+    return _write(f"prometheus-{release.name}", configuration)
+
+
+def _start_prometheus(release: Release) -> None:
+    threading.Thread(target=_discover, args=(release,), daemon=True).start()
     _start(
         f"prometheus-{release.name}",
         "prometheus",
-        f"--config.file={_write(f'prometheus-{release.name}', configuration)}",
+        f"--config.file={_configure(release)}",
         f"--storage.tsdb.path={kube.STATE / f'prometheus-{release.name}'}",
         f"--web.listen-address={HOST}:{release.port}",
+        "--web.enable-lifecycle",
     )
-
-    def has_metrics() -> bool:
-        try:
-            return bool(release.query("quorate_database_problems_left_out"))
-        except OSError:
-            return False
-
-    wait_until(f"Prometheus has the metrics of {release.name}", has_metrics)
+    metric = "quorate_database_problems_left_out"
+    wait_until(f"Prometheus has the metrics of {release.name}", lambda: release.has(metric))
 
 
 def _discover(release: Release) -> None:
@@ -166,6 +207,8 @@ def _discover(release: Release) -> None:
                 "labels": {"namespace": release.namespace, "pod": endpoint["targetRef"]["name"]},
             }
             for it in kube.get(slices)["items"]
+            # In an upgrade, old pods lack the port of the new Service.
+            if it["ports"]
             for endpoint in it["endpoints"] or []
         ]
         Path(_write(f"{release.name}-next-targets", targets)).replace(file)
@@ -173,9 +216,12 @@ def _discover(release: Release) -> None:
 
 
 def _scrape(release: Release, endpoint: Json) -> Json:
-    threading.Thread(target=_discover, args=(release,), daemon=True).start()
+    is_unverified = endpoint.get("tlsConfig", {}).get("insecureSkipVerify", False)
     return {
         "job_name": release.name,
+        "scheme": endpoint.get("scheme", "http"),
+        "tls_config": {"insecure_skip_verify": is_unverified},
+        "bearer_token_file": endpoint.get("bearerTokenFile", ""),
         "honor_labels": endpoint.get("honorLabels", False),
         "file_sd_configs": [{"files": [str(kube.STATE / f"{release.name}-targets.json")]}],
         "metric_relabel_configs": [

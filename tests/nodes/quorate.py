@@ -1,16 +1,19 @@
 """Installs Quorate with its chart, and asks it questions."""
 
 import json
+import os
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
 import kube
+import scraper
 from checks import say, wait_until
 from kube import Json, Pod
 
 NAMESPACE = "quorate-system"
 CHART = kube.REPOSITORY / "deploy/chart"
+OLD_RELEASE = "1fad79d4"
 
 IMAGE = "image.repository=test.invalid/quorate,image.tag=new,image.pullPolicy=Never"
 GUARD = "evictionGuard.enabled=true"
@@ -33,6 +36,21 @@ def install(*values: str, chart: Path = CHART) -> None:
     settings = [f"--set={value}" for value in (IMAGE, *values)]
     helm("install", "quorate", chart, "--create-namespace", "--wait", *settings)
     wait_until("Quorate has a leader", leader)
+
+
+def old_release() -> tuple[Path, str]:
+    """The chart of the last release, and the values for its program."""
+    archive = kube.STATE / "old.tar"
+    kube.run("git", "-C", kube.REPOSITORY, "archive", f"--output={archive}", OLD_RELEASE, "deploy")
+    kube.run("tar", "--extract", "--file", archive, "--directory", kube.STATE)
+    chart = kube.STATE / "deploy/chart"
+    if os.environ["OLD_QUORATE"]:
+        return chart, "image.tag=old"
+
+    # The new program stands in for it. It needs one more permission, and a flag for open metrics.
+    rule = {"apiGroups": "coordination.k8s.io", "resources": "leases", "verbs": "list"}
+    values = [f"rbac.extraRules[0].{field}[0]={value}" for field, value in rule.items()]
+    return chart, ",".join([*values, "extraArgs[0]=--bind-address=0.0.0.0"])
 
 
 def helm(*arguments: str | Path) -> str:
@@ -105,6 +123,6 @@ def placed_unsafely() -> set[str]:
 
 
 def metrics(replica: Pod) -> list[str]:
-    path = f"/api/v1/namespaces/{NAMESPACE}/pods/{replica.name}:10261/proxy/metrics"
-    with kube.send("GET", path) as response:
-        return response.read().decode().splitlines()
+    scraper.allow()
+    _, text = scraper.scrape(replica, scraper.log_in())
+    return text.splitlines()

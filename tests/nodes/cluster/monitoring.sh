@@ -6,6 +6,11 @@ source "$(dirname "$0")/debian.sh"
 module=k8s.io/kube-state-metrics/v2
 version=2.20.0
 folder=$tools/monitoring
+
+# Only this older build can discover pods, which the scrape job of the manual does.
+[[ -x $tools/prometheus/bin/prometheus ]] || micromamba create --quiet --yes \
+  --prefix "$tools/prometheus" --override-channels --channel conda-forge prometheus=2.34
+
 [[ ! -e $folder/$version ]] || exit 0
 
 command -v go >/dev/null || fail "kube-state-metrics needs Go 1.26 or newer in PATH."

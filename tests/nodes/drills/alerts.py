@@ -10,6 +10,7 @@ import kube
 import monitoring
 import nodes
 import quorate
+import scraper
 from checks import expect, say, wait_until
 from databases import Database
 from databases.cloudnative_pg import CloudNativePg, install_operator
@@ -17,7 +18,7 @@ from databases.etcd import Etcd
 from databases.postgresql import Patroni
 from drills import drill
 from kube import HOST, Json, manifest
-from monitoring import RELEASES, SCHEDULING, WATCHING, await_notification, notifications
+from monitoring import PLAIN, RELEASES, SCHEDULING, WATCHING, await_notification, notifications
 
 MINUTE = 60
 THREE = ("a1", "b1", "c1")
@@ -31,6 +32,7 @@ def alerts() -> None:
     """The short form: two outages send one notification each, also if the leader changes."""
     nodes.start(*THREE)
     monitoring.install(FORECASTS)
+    expect(codes() == {401}, "a request without a token gets 401")
     locks, orders = protected(Etcd("locks"), Patroni("orders", size=2))
 
     # Pods that are created within 30 s of their StatefulSet look like a failed installation.
@@ -48,6 +50,40 @@ def alerts() -> None:
         await_notification(f"resolved {problem}", 5 * MINUTE)
     counts = {len(sent) for sent in notifications.values()}
     expect(counts == {2 * len(problems)}, "nothing else was sent")
+
+
+@drill
+def alerts_after_upgrade() -> None:
+    """An upgrade closes the metrics, and a Prometheus that can no longer read them says so."""
+    nodes.start(*THREE)
+    monitoring.install_chart(*quorate.old_release())
+    for release, reuse in ((SCHEDULING, "--reuse-values"), (WATCHING, "--reset-then-reuse-values")):
+        place = (release.name, quorate.CHART, f"--namespace={release.namespace}")
+        kube.run("helm", "upgrade", *place, reuse, "--set=image.tag=new", "--wait")
+    expect(codes() == {401}, "a request without a token gets 401")
+    expect(codes(scraper.log_in()) == {403}, "a token without the permission gets 403")
+
+    # One Prometheus gets the new ServiceMonitor. The other keeps plain HTTP, and its old rules.
+    monitoring.reconfigure(WATCHING)
+    monitoring.start_plain_prometheus()
+    alerts = {SCHEDULING.name: "QuorateNotScheduling", WATCHING.name: "QuorateNotWatching"}
+    fired = {name: [f"firing {alert}"] for name, alert in alerts.items()}
+    wait_until("each Prometheus raises its alert", lambda: notifications == fired, 6 * MINUTE)
+    for release, cause in ((SCHEDULING, "malformed HTTP"), (WATCHING, "403"), (PLAIN, "403")):
+        errors = release.errors()
+        expect(errors and all(cause in it for it in errors), f"the cause is {cause}: {errors}")
+
+    scraper.allow()
+    monitoring.reconfigure(SCHEDULING)
+    both = "count(leader_election_master_status) == 2"
+    wait_until("the job of the manual reads both replicas", lambda: PLAIN.has(both))
+    ended = {name: [f"firing {alert}", f"resolved {alert}"] for name, alert in alerts.items()}
+    wait_until("both alerts resolve", lambda: notifications == ended, 3 * MINUTE)
+
+    quorate.helm("rollback", SCHEDULING.name, "1", "--wait")
+    monitoring.reconfigure(SCHEDULING)
+    wait_until("the old release is scraped again", lambda: SCHEDULING.errors() == ["", ""])
+    wait_until("it has a leader", quorate.leader)
 
 
 @drill
@@ -128,6 +164,12 @@ def cloudnative_pg_alerts_on_a_quiet_day() -> None:
     """A new database, growth, a switchover and a quiet half hour send no notification."""
     ordinary_work()
     expect(monitoring.stays_silent(30 * MINUTE), "nothing was sent")
+
+
+def codes(token: str = "") -> set[int]:
+    """How the replicas of both releases answer a request for the metrics."""
+    pods = (kube.pods("app.kubernetes.io/name=quorate", it.namespace) for it in RELEASES)
+    return {scraper.scrape(pod, token)[0] for each in pods for pod in each if pod.is_ready}
 
 
 def ordinary_work() -> tuple[Database, ...]:

@@ -1,6 +1,5 @@
 """The chart comes, changes and goes, while a database takes writes."""
 
-import os
 from functools import partial
 
 import kube
@@ -12,7 +11,6 @@ from databases.etcd import Etcd
 from drills import drill
 from history import History
 
-OLD_RELEASE = "1fad79d4"
 EXTENSIONS = f"{quorate.GUARD},webhook.enabled=true,apiService.enabled=true"
 
 
@@ -51,11 +49,8 @@ def install_and_uninstall() -> None:
 def upgrade() -> None:
     """The documented upgrade from the last release restarts no member, and holds still work."""
     nodes.start("a1", "b1", "c1")
-    archive = kube.STATE / "old.tar"
-    kube.run("git", "-C", kube.REPOSITORY, "archive", f"--output={archive}", OLD_RELEASE, "deploy")
-    kube.run("tar", "--extract", "--file", archive, "--directory", kube.STATE)
-    tag = "old" if os.environ["OLD_QUORATE"] else "new"
-    quorate.install(EXTENSIONS, f"image.tag={tag}", chart=kube.STATE / "deploy/chart")
+    chart, values = quorate.old_release()
+    quorate.install(EXTENSIONS, values, chart=chart)
     orders = Etcd("orders", storage="node").start()
     client, history = Client(orders), History()
 
