@@ -34,6 +34,9 @@ const RIVAL_RETRY_PERIOD: Duration = Duration::from_secs(2);
 /// Changes of the leadership; none without leader election.
 pub(super) type Standings = Option<watch::Receiver<Standing>>;
 
+/// Whether a candidate that has resigned has released the lease, or why it has ended by itself.
+pub(super) type ElectionResult = Result<bool, DaemonError>;
+
 /// A candidate for a lease.
 pub(super) struct Elector {
     election: Election,
@@ -114,13 +117,13 @@ impl Elector {
         self.standing.subscribe()
     }
 
-    /// Runs until the candidate is asked to resign, and returns whether it has released the lease.
-    /// Fails if the lease is lost, or if another Lease would give the same pods a second leader.
+    /// Runs until the candidate is asked to resign, or loses the lease, or finds another Lease that
+    /// would give the same pods a second leader.
     pub(super) async fn run(
         mut self,
         health: &Health,
         mut resign: oneshot::Receiver<()>,
-    ) -> Result<bool, DaemonError> {
+    ) -> ElectionResult {
         let mut resigned = false;
         let mut is_alone = false;
         loop {

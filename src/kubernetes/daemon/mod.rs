@@ -48,7 +48,7 @@ use self::certificate::CertificateError;
 pub(crate) use self::certificate::CertificateFiles;
 use self::custom_resources::CustomResources;
 use self::driver::{Driver, DriverEnd, Inbox, Outbox};
-use self::elector::{Elector, LeaderSign, Standings};
+use self::elector::{ElectionResult, Elector, LeaderSign, Standings};
 use self::exposure::Exposed;
 use self::extenders::ExtenderCalls;
 use self::extension::{ExtensionSettings, SHUTDOWN_DELAY, Surroundings};
@@ -149,7 +149,7 @@ struct ElectionHandle {
     standings: Standings,
     leader: LeaderSign,
     /// Asks the elector to resign, and gets its result; none without leader election.
-    elector: Option<(oneshot::Sender<()>, oneshot::Receiver<Result<bool, DaemonError>>)>,
+    elector: Option<(oneshot::Sender<()>, oneshot::Receiver<ElectionResult>)>,
 }
 
 /// Runs until SIGTERM, SIGINT or the loss of the lease. Returns the hash of all decisions.
