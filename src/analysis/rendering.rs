@@ -69,6 +69,11 @@ impl ChangedBudget {
     }
 }
 
+/// Whether a drain that this budget blocks here may complete in all environments.
+pub(crate) fn is_block_doubted(gaps: &InputGaps, budget: &PodKey) -> bool {
+    gaps.overlay_of(BUDGET, &budget.namespace, &budget.name).is_some_and(|it| it.is_altered)
+}
+
 /// How to get an answer for a group. None if nothing may change it.
 pub(crate) fn of_group(snapshot: &Snapshot, group: &GroupStanding<'_>) -> Option<Step> {
     let all = overlays(snapshot, &group.key, &group.pods);

@@ -388,7 +388,9 @@ fn invalid(path: &Path, source: Box<DecodeError>) -> InputError {
     InputError::Decode { path: path.to_owned(), source }
 }
 
-fn first_few(mut warnings: Vec<String>) -> Vec<String> {
+fn first_few(warnings: Vec<String>) -> Vec<String> {
+    // A file that is deployed to several namespaces has the same flaws in each.
+    let mut warnings = warnings.into_iter().unique().collect_vec();
     if warnings.len() > WARNINGS_MAX {
         let more = warnings.split_off(WARNINGS_MAX - 1).len();
         warnings.push(format!("and {more} more of this sort"));
@@ -443,15 +445,18 @@ mod applications;
 mod autoscalers;
 mod bundles;
 mod definitions;
+mod deployers;
 mod doubts;
 mod environments;
 mod files;
+mod generators;
 mod long_list;
 mod manifests;
 mod overlays;
 mod patches;
 mod relations;
 mod releases;
+mod routes;
 mod sources;
 #[cfg(test)]
 mod tests;

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use crate::api::disruption::CountOrPercent;
-use crate::api::operators::OperatorBudgets;
+use crate::api::operators::{OperatorBudgets, budget_of_primary};
 use crate::api::{Object, Objects, PodDisruptionBudget};
 use crate::placement::GroupStanding;
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
@@ -19,7 +19,7 @@ pub(crate) fn add_budgets_of_operators(objects: &mut Objects) {
             continue;
         }
         let mut budget = PodDisruptionBudget::default();
-        budget.metadata.name = format!("{}-primary", set.metadata.name).into();
+        budget.metadata.name = budget_of_primary(&set.metadata.name).into();
         budget.metadata.namespace = set.metadata.namespace.clone();
         budget.metadata.owner_references.clone_from(&set.metadata.owner_references);
         budget.spec.selector.clone_from(&set.spec.selector);

@@ -74,8 +74,10 @@ pub(crate) struct BrokenWorkload {
 pub(crate) struct Overlaid {
     /// The patches, the copies that differ, or the object itself if it has a variable.
     pub causes: BTreeSet<Place>,
-    /// There are only copies, and the operator's budget blocks a drain with each of them.
+    /// Only its copies or its names differ, and the operator's budget blocks a drain with each.
     pub always_blocks: bool,
+    /// Whether no environment may have it as it is played. For a budget, that includes its pods.
+    pub is_altered: bool,
     /// The environments that deploy it. Empty if reading them alone would not end the doubt.
     pub environments: Vec<Environment>,
 }

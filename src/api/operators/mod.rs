@@ -21,7 +21,7 @@ use self::fields::list;
 pub(crate) use self::fields::text;
 pub(crate) use self::harmless::{changed_fields, differ, is_harmless, read_metadata};
 pub(crate) use self::own_pods::OwnPods;
-pub(crate) use self::pods::{Members, OperatorBudgets};
+pub(crate) use self::pods::{Members, OperatorBudgets, budget_of_primary};
 use self::rules::Resource;
 use super::ObjectMeta;
 use crate::model::Str;

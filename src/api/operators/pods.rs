@@ -181,6 +181,11 @@ pub(super) fn cloudnative_pg(object: &Value, _: &[&Value]) -> Vec<Members> {
     vec![Members { first: 1, ..members }.labelled(&spec["inheritedMetadata"]["labels"])]
 }
 
+/// The name of the budget that [`OperatorBudgets::KeepsPrimary`] stands for.
+pub(crate) fn budget_of_primary(set: &str) -> String {
+    format!("{set}-primary")
+}
+
 /// Follows `reconcilePodDisruptionBudget` of the operator. The budgets of several instances select
 /// them by their roles, which derived pods do not have.
 fn budgets_of_cloudnative_pg(object: &Value) -> OperatorBudgets {

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::applications::Applications;
 use super::overlays::{Layers, Overlays};
+use super::patches::Change;
 use crate::api::ACCEPT;
 use crate::api::decode::{TextLocation, object_name};
 use crate::api::operators::{differ, read_metadata};
@@ -31,7 +32,7 @@ pub(super) enum Role {
     Application,
     Budget,
     Policy,
-    /// A class or a claim, which workloads name.
+    /// A class, a claim or a volume, which workloads name.
     Named,
     Autoscaler,
     /// A ResourceQuota or a LimitRange, which can refuse the next pod.
@@ -39,7 +40,8 @@ pub(super) enum Role {
     Other,
 }
 
-/// One definition of an object.
+/// One definition of an object, in one namespace.
+#[derive(Clone)]
 pub(super) struct Definition {
     pub identity: Identity,
     pub role: Role,
@@ -55,6 +57,12 @@ pub(super) struct Definition {
     pub variable: Option<Place>,
     /// The kustomizations that reach it.
     pub reached_by: Layers,
+    /// Those of them that are deployed as a whole.
+    pub tops: Layers,
+    /// How the resources of Flux and Argo CD that deploy it may rename or move it.
+    pub deployed_with: Vec<Change>,
+    /// Whether its namespace is left to a tool that the input does not show.
+    pub lacks_namespace: bool,
 }
 
 /// The copies of one object, of which there is at least one. The first counts.
@@ -65,7 +73,9 @@ impl Role {
         match kind {
             "Deployment" => Self::Application,
             "PodDisruptionBudget" => Self::Budget,
-            "PersistentVolumeClaim" | "PriorityClass" | "StorageClass" => Self::Named,
+            "PersistentVolume" | "PersistentVolumeClaim" | "PriorityClass" | "StorageClass" => {
+                Self::Named
+            }
             "HorizontalPodAutoscaler" | "ScaledObject" => Self::Autoscaler,
             "LimitRange" | "ResourceQuota" => Self::Limit,
             _ => Self::Other,
@@ -85,6 +95,21 @@ impl Definition {
 
     pub(super) fn name(&self) -> &str {
         &self.identity[3]
+    }
+
+    pub(super) fn has_namespace(&self) -> bool {
+        let kind = self.kind();
+        let is_of_cluster = ["Namespace", "Node", "PersistentVolume"].contains(&kind)
+            || kind.ends_with("Class")
+            || kind.starts_with("Cluster");
+        self.role == Role::Database || !is_of_cluster
+    }
+
+    pub(super) fn move_to(&mut self, namespace: &str) {
+        if let Some(metadata) = self.value.get_mut("metadata").and_then(Value::as_object_mut) {
+            metadata.insert("namespace".to_owned(), namespace.into());
+            namespace.clone_into(&mut self.identity[2]);
+        }
     }
 
     pub(super) fn object_name(&self) -> String {
@@ -124,13 +149,16 @@ pub(super) fn remove_leftovers(
         let nearest = overlays.over(file).next()?;
         let layer = &overlays.layers[nearest];
         let mut between = file.ancestors().skip(1).take_while(|folder| *folder != layer.folder);
-        if applications.points_at(file.parent()?) || between.any(|it| applications.may_apply(it)) {
+        if between.any(|it| applications.may_apply(it)) {
             return None;
         }
         let namesakes = listed.get(&(nearest, &it.identity[0], it.kind(), it.name()))?;
         let is_same = |other: &&&Definition| {
-            let real = layer.namespace.as_deref().or(other.value["metadata"]["namespace"].as_str());
-            real.zip(it.written_namespace.as_deref()).is_none_or(|(real, own)| real == own)
+            let own = it.written_namespace.as_deref();
+            let named = [layer.namespace.as_deref(), other.written_namespace.as_deref()];
+            own.is_none_or(|own| own == other.namespace())
+                || named.contains(&own)
+                || named == [None, None]
         };
         namesakes.iter().find(is_same).map(|other| other.place.clone())
     };

@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use super::applications::Applications;
 use super::definitions::{Copies, Definition};
 use super::overlays::Overlays;
 use crate::api::decode::Environment;
@@ -19,7 +18,6 @@ pub(super) enum Root<'a> {
 #[derive(Clone, Copy)]
 pub(super) struct Environments<'a> {
     pub overlays: &'a Overlays,
-    pub applications: &'a Applications,
     /// The paths that the user has named.
     pub inputs: &'a [PathBuf],
 }
@@ -37,22 +35,14 @@ impl Environments<'_> {
 
         let mut roots = BTreeSet::new();
         for copy in in_folders {
-            let tops = Vec::from_iter(self.tops(copy));
-            if tops.is_empty() && files.len() > 1 {
+            if copy.tops.is_empty() && files.len() > 1 {
                 let is_inside = |path: &Path| self.inputs.iter().any(|it| path.starts_with(it));
                 let own = copy.file.ancestors().take_while(|it| counts[it] == 1 && is_inside(it));
                 roots.extend(own.last().map(Root::Files));
             }
-            roots.extend(tops.into_iter().map(Root::Kustomization));
+            roots.extend(copy.tops.iter().copied().map(Root::Kustomization));
         }
         roots
-    }
-
-    fn tops(&self, copy: &Definition) -> impl Iterator<Item = usize> {
-        copy.reached_by.iter().copied().filter(|layer| {
-            self.overlays.is_top(*layer)
-                || self.applications.points_at(&self.overlays.layers[*layer].folder)
-        })
     }
 
     /// Those of `roots` that deploy another object too.
@@ -64,7 +54,7 @@ impl Environments<'_> {
         if other.found_at.is_none() {
             return roots.iter().copied().collect();
         }
-        let layers = other.reached_by.iter().map(|layer| Root::Kustomization(*layer));
+        let layers = other.tops.iter().map(|layer| Root::Kustomization(*layer));
         let mut found = Vec::from_iter(layers.filter(|root| roots.contains(root)));
         let folders = roots.iter().filter_map(|root| match root {
             Root::Files(folder) => Some((*root, *folder)),

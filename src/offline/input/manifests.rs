@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use strsim::damerau_levenshtein;
 
 use super::applications::Applications;
@@ -19,6 +19,7 @@ use super::environments::Environments;
 use super::overlays::{Overlays, is_kustomization, real, unrendered};
 use super::patches::{Origin, deciding_variable};
 use super::releases::Releases;
+use super::routes::Routes;
 use super::sources::{Opened, file_has_word, is_bulk, list_files};
 use super::{
     Dump, InputError, MANIFESTS, Piped, ending, first_few, invalid, read_dumps, read_text,
@@ -40,7 +41,7 @@ const TEMPLATES: [&str; 9] =
 #[derive(Clone, Copy)]
 pub(crate) struct ManifestOptions<'a> {
     pub presets: &'a [Preset],
-    /// For the objects in a folder that have none from themselves or from a kustomization.
+    /// For the objects in a folder that have none from themselves or from what deploys them.
     pub namespace: Option<&'a str>,
     /// For simulations, which take the numbers as they are written, and refuse a broken database
     /// in a folder too.
@@ -285,7 +286,7 @@ impl Reader<'_> {
             .filter(|it| is_invalid || distance(it) == 0)
     }
 
-    fn add_object(&mut self, file: &Path, document: &Document<'_>, mut value: Value) {
+    fn add_object(&mut self, file: &Path, document: &Document<'_>, value: Value) {
         let [group, kind] = [document.group(), document.field("kind")];
         let place = document.start(file);
         let path = real(file);
@@ -298,22 +299,15 @@ impl Reader<'_> {
         self.releases.add(group, &value, has_pods, (&path, &place));
         if group.ends_with("fluxcd.io") || group == "argoproj.io" {
             self.overlays.add_resource(Origin { file, document }, &value["spec"]);
-            self.applications.add(&path, &value["spec"]);
+            self.applications.add(&path, &place, &value);
         }
         if group == "kustomize.toolkit.fluxcd.io" {
             self.gaps.renderers.insert(Renderer::Flux);
         }
-        let written_namespace = value["metadata"]["namespace"].as_str().map(str::to_owned);
-        let namespace = self.overlays.namespace_of(&path).or(self.namespace);
-        if let Some((fields, namespace)) =
-            value.get_mut("metadata").and_then(Value::as_object_mut).zip(namespace)
-        {
-            fields.entry("namespace").or_insert_with(|| json!(namespace));
-        }
-
         let metadata = &value["metadata"];
+        let written_namespace = metadata["namespace"].as_str().filter(|it| !it.is_empty());
         // A class has no namespace, so a kustomization gives it none.
-        let namespace = if kind.ends_with("Class") { None } else { metadata["namespace"].as_str() };
+        let namespace = if kind.ends_with("Class") { None } else { written_namespace };
         let name = metadata["name"].as_str().unwrap_or_default();
         let decides = matches!(role, Role::Database | Role::Budget);
         let variable = decides.then(|| deciding_variable(&value)).flatten();
@@ -325,8 +319,11 @@ impl Reader<'_> {
             location: document.place.clone(),
             variable: variable.map(|it| Place { line: document.line_with(it), ..place.clone() }),
             place,
-            written_namespace,
+            written_namespace: written_namespace.map(str::to_owned),
             reached_by: Default::default(),
+            tops: Default::default(),
+            deployed_with: Vec::new(),
+            lacks_namespace: false,
             value,
         });
     }
@@ -394,27 +391,23 @@ impl Reader<'_> {
         for (path, place) in self.overlays.finish(inputs) {
             self.gaps.outside.entry(path).or_default().push(place);
         }
-        let mut all = std::mem::take(&mut self.definitions);
-        for it in &mut all {
-            it.reached_by = self.overlays.reaching(&it.found_at.clone().unwrap_or(real(&it.file)));
-        }
+        let deployers = self.applications.deployers();
+        let routes = Routes::new(&self.overlays, &deployers);
+        let read = std::mem::take(&mut self.definitions).into_iter();
+        let mut all = Vec::from_iter(read.flat_map(|it| routes.deploy(it, self.namespace)));
         self.warnings.extend(remove_leftovers(&mut all, &self.overlays, &self.applications));
         let mut objects = with_copies(all);
-        let environments =
-            Environments { overlays: &self.overlays, applications: &self.applications, inputs };
-        doubts::note(&mut objects, environments, &mut self.gaps);
+        let environments = Environments { overlays: &self.overlays, inputs };
+        let unplayed = doubts::note(&mut objects, environments, &mut self.gaps);
         objects.iter().for_each(|copies| self.warn_of_copies(copies));
 
         // Cluster API has a kind Cluster too. A database comes last, and so takes the name.
         let (databases, others): (Vec<_>, Vec<_>) =
             objects.iter().partition(|it| it.first().role == Role::Database);
         let places = others.into_iter().chain(databases);
-        self.gaps.places = places.map(|it| (it.first().object_name(), it.places())).collect();
-        objects
-            .into_iter()
-            .map(|it| (it.places(), it))
-            .map(|(at, it)| (it.into_one(), at))
-            .collect()
+        self.gaps.places.extend(places.map(|it| (it.first().object_name(), it.places())));
+        let played = objects.into_iter().enumerate().filter(|(at, _)| !unplayed.contains(at));
+        played.map(|(_, it)| (it.places(), it)).map(|(at, it)| (it.into_one(), at)).collect()
     }
 
     fn warn_of_copies(&mut self, copies: &Copies) {

@@ -7,7 +7,7 @@ use std::path::{Component, Path, PathBuf};
 
 use serde_json::Value;
 
-use super::patches::{Origin, Patches, list, texts};
+use super::patches::{Change, Origin, Patches, has_affix, list, texts};
 use super::sources::is_hidden;
 use crate::api::decode::documents;
 use crate::api::operators::text;
@@ -28,8 +28,8 @@ pub(super) type Layers = BTreeSet<usize>;
 pub(super) struct Overlays {
     pub layers: Vec<Layer>,
     by_folder: BTreeMap<PathBuf, usize>,
-    /// The kustomizations that list each file or folder.
-    listers: BTreeMap<PathBuf, Vec<usize>>,
+    /// The kustomizations that list each file or folder, each with the namespace that it sets.
+    listers: BTreeMap<PathBuf, Vec<(usize, Option<String>)>>,
     /// What the resources of Flux and Argo CD change. Their paths start at an unknown root.
     anywhere: Patches,
     /// The last names of the components that these resources add.
@@ -55,7 +55,7 @@ pub(super) struct Layer {
     /// Whether it names a file outside its folder, which Kustomize refuses by default.
     pub has_outer_file: bool,
     /// A component, or one without objects, is only a part of other kustomizations.
-    is_part: bool,
+    pub is_part: bool,
     components: Vec<PathBuf>,
     patches: Patches,
     pod_labels: Vec<PodLabel>,
@@ -76,11 +76,16 @@ pub(super) struct Include {
 }
 
 /// The patches that may change an object.
-#[derive(Default)]
-pub(super) struct Patched {
+pub(super) struct Patched<'a> {
     /// Those that `kubectl kustomize` would apply.
-    pub known: Vec<Place>,
-    pub others: Vec<Place>,
+    pub known: Vec<&'a Change>,
+    pub others: Vec<&'a Change>,
+}
+
+impl<'a> Patched<'a> {
+    pub(super) fn all(&self) -> impl Iterator<Item = &'a Change> {
+        self.known.iter().chain(&self.others).copied()
+    }
 }
 
 pub(super) fn is_kustomization(path: &Path) -> bool {
@@ -118,13 +123,10 @@ impl Overlays {
                 ..Layer::default()
             });
         }
-        self.renames |= fields["namePrefix"].is_string() || fields["nameSuffix"].is_string();
+        self.renames |= has_affix(fields);
         let layer = &mut self.layers[index];
         layer.add_includes(origin, fields);
         layer.add_pod_labels(origin, fields);
-        for include in &layer.includes {
-            self.listers.entry(include.path.clone()).or_default().push(index);
-        }
         let patch_files = layer.add_patches(origin, fields, read);
         let mut files = layer.includes.iter().map(|it| &it.path).chain(&patch_files);
         layer.has_outer_file = files.any(|it| !it.starts_with(&layer.folder) && it.is_file());
@@ -133,7 +135,7 @@ impl Overlays {
 
     /// A kustomization that cannot be read may change anything.
     pub(super) fn add_unreadable(&mut self, place: Place) {
-        self.anywhere.add_target(&Value::Null, place);
+        self.anywhere.add_unknown(place);
     }
 
     /// For the resources of Flux and Argo CD, which have the same fields inline.
@@ -149,6 +151,7 @@ impl Overlays {
 
     /// Ends the reading of these `inputs`. Returns what is listed, and was not among them.
     pub(super) fn finish(&mut self, inputs: &[PathBuf]) -> Vec<(String, Place)> {
+        self.note_listers();
         let used = BTreeSet::from_iter(self.layers.iter().flat_map(|layer| &layer.components));
         let floats = |(_, layer): &(usize, &Layer)| {
             let name = layer.folder.file_name().unwrap_or_default();
@@ -173,11 +176,46 @@ impl Overlays {
             {
                 unread.push((written.clone(), place.clone()));
                 if components.contains(path) {
-                    patches.add_target(&Value::Null, place.clone());
+                    patches.add_unknown(place.clone());
                 }
             }
         }
         unread
+    }
+
+    /// A component also sets the namespace of all that is listed before it.
+    fn note_listers(&mut self) {
+        let mut listers: BTreeMap<PathBuf, Vec<_>> = BTreeMap::new();
+        for (index, layer) in self.layers.iter().enumerate() {
+            let mut namespace = layer.namespace.as_deref();
+            for Include { path, .. } in layer.includes.iter().rev() {
+                let component = layer.components.iter().filter(|it| *it == path);
+                namespace = namespace.or_else(|| self.namespace_of_components(component));
+                listers.entry(path.clone()).or_default().push((index, namespace.map(Into::into)));
+            }
+        }
+        self.listers = listers;
+    }
+
+    /// The namespace that the last of these components sets, also through its own components.
+    pub(super) fn namespace_of_components<'a>(
+        &'a self,
+        folders: impl Iterator<Item = &'a PathBuf>,
+    ) -> Option<&'a str> {
+        let mut open = Vec::from_iter(folders);
+        let mut seen = Layers::new();
+        while let Some(folder) = open.pop() {
+            let Some(layer) = self.at(folder).filter(|layer| seen.insert(*layer)) else { continue };
+            match &self.layers[layer] {
+                Layer { namespace: Some(namespace), .. } => return Some(namespace),
+                Layer { components, .. } => open.extend(components),
+            }
+        }
+        None
+    }
+
+    pub(super) fn at(&self, folder: &Path) -> Option<usize> {
+        self.by_folder.get(folder).copied()
     }
 
     pub(super) fn is_patch(&self, file: &Path) -> bool {
@@ -190,29 +228,21 @@ impl Overlays {
     }
 
     /// The namespace that the nearest kustomization above a file sets.
-    pub(super) fn namespace_of(&self, file: &Path) -> Option<&str> {
+    pub(super) fn namespace_above(&self, file: &Path) -> Option<&str> {
         self.over(file).find_map(|layer| self.layers[layer].namespace.as_deref())
     }
 
-    /// The kustomizations whose output has the objects of a file, or of another kustomization.
-    pub(super) fn reaching(&self, path: &Path) -> Layers {
-        let mut found = Layers::new();
-        let mut open = vec![path];
-        while let Some(path) = open.pop() {
-            // For Flux, a folder without a kustomization stands for all that is in it.
-            let folders =
-                path.ancestors().skip(1).take_while(|it| !self.by_folder.contains_key(*it));
-            let listers = [path].into_iter().chain(folders).filter_map(|it| self.listers.get(it));
-            let new = listers.flatten().filter(|layer| found.insert(**layer));
-            open.extend(new.map(|layer| &*self.layers[*layer].folder));
-        }
-        found
+    /// A file or a kustomization, and the folders that stand for it. For Flux, a folder without a
+    /// kustomization stands for all that is in it.
+    pub(super) fn standing_for<'p>(&self, path: &'p Path) -> impl Iterator<Item = &'p Path> {
+        let folders = path.ancestors().skip(1).take_while(|it| self.at(it).is_none());
+        [path].into_iter().chain(folders)
     }
 
-    /// Whether it has objects of its own, and no other kustomization builds on it.
-    pub(super) fn is_top(&self, layer: usize) -> bool {
-        let Layer { folder, is_part, .. } = &self.layers[layer];
-        !is_part && !self.listers.contains_key(folder)
+    /// The kustomizations that list a file or another one, each with the namespace that it sets.
+    pub(super) fn listers_of(&self, path: &Path) -> Vec<(usize, Option<&str>)> {
+        let all = self.standing_for(path).filter_map(|it| self.listers.get(it)).flatten();
+        all.map(|(layer, namespace)| (*layer, namespace.as_deref())).collect()
     }
 
     /// This kustomization, and all that it builds on.
@@ -220,20 +250,14 @@ impl Overlays {
         self.closure([top].into(), |layer| layer.includes.iter().map(|it| &it.path).collect())
     }
 
-    /// The kustomizations that give a namespace to an object that these reach.
-    pub(super) fn renaming(&self, reaching: &Layers) -> Layers {
-        let all = self.with_components(reaching).into_iter().chain(self.floating.iter().copied());
-        all.filter(|layer| self.layers[*layer].namespace.is_some()).collect()
-    }
-
     /// The patches that may change an object that these kustomizations reach.
-    pub(super) fn changes(&self, reaching: &Layers, kind: &str, name: &str) -> Patched {
+    pub(super) fn changes(&self, reaching: &Layers, kind: &str, name: &str) -> Patched<'_> {
         let of = |layers: &Layers| {
             let all = layers.iter().map(|layer| &self.layers[*layer].patches);
-            Vec::from_iter(all.flat_map(|it| it.of(kind, name, self.renames)).cloned())
+            Vec::from_iter(all.flat_map(|it| it.of(kind, name, self.renames)))
         };
         let mut others = of(&self.with_components(&self.floating));
-        others.extend(self.anywhere.of(kind, name, self.renames).cloned());
+        others.extend(self.anywhere.of(kind, name, self.renames));
         Patched { known: of(&self.with_components(reaching)), others }
     }
 
@@ -278,7 +302,8 @@ impl Layer {
         self.has_charts = has(&"helmCharts");
         self.has_patch =
             PATCH_LISTS.iter().chain(&["replacements", "replicas", "transformers"]).any(has)
-                || fields["commonAnnotations"].is_object();
+                || fields["commonAnnotations"].is_object()
+                || has_affix(fields);
     }
 
     fn add_pod_labels(&mut self, origin: Origin<'_>, fields: &Value) {
@@ -302,7 +327,7 @@ impl Layer {
         fields: &Value,
         read: impl Fn(&Path) -> Option<String>,
     ) -> Vec<PathBuf> {
-        let Self { typed, patches, .. } = self;
+        let Self { typed, patches, namespace, .. } = self;
         let path = |name: &str| normalized(&typed.join(name));
         let mut files = Vec::new();
         for (patch, place) in PATCH_LISTS.iter().flat_map(|field| origin.entries(fields, field)) {
@@ -310,10 +335,8 @@ impl Layer {
             let path = name.map(path);
             let inline = patch["patch"].as_str().or(patch.as_str()).unwrap_or_default();
             match path.as_deref().and_then(|file| Some((file, read(file)?))) {
-                Some((file, text)) => {
-                    patches.add_patch(&patch["target"], &text, |it| it.start(file))
-                }
-                None => patches.add_patch(&patch["target"], inline, |_| place.clone()),
+                Some((file, text)) => patches.add_patch(patch, &text, |it| it.start(file)),
+                None => patches.add_patch(patch, inline, |_| place.clone()),
             }
             files.extend(path);
         }
@@ -326,17 +349,21 @@ impl Layer {
             files.extend(path);
         }
         patches.add_fields(origin, fields);
+        patches.add_affixes(origin, fields);
         // These can do anything.
         if list(&fields["transformers"]).next().is_some() {
-            patches.add_target(&Value::Null, origin.field("transformers"));
+            patches.add_unknown(origin.field("transformers"));
         }
         if texts(&fields["components"]).any(is_remote) {
-            patches.add_target(&Value::Null, origin.field("components"));
+            patches.add_unknown(origin.field("components"));
         }
         let file = &path(".argocd-source.yaml");
         for document in &documents(&read(file).unwrap_or_default()).0 {
             let source = document.value.as_ref().unwrap_or(&Value::Null);
-            patches.add_inline(Origin { file, document }, &source["kustomize"]);
+            let fields = &source["kustomize"];
+            patches.add_inline(Origin { file, document }, fields);
+            patches.add_affixes(Origin { file, document }, fields);
+            *namespace = fields["namespace"].as_str().map(Into::into).or(namespace.take());
         }
         files.iter().map(|file| real(file)).collect()
     }

@@ -12,6 +12,13 @@ use crate::model::Place;
 /// A shell or the program itself expands the variables in these fields.
 const EXPANDED_LATER: [&str; 5] = ["args", "command", "env", "lifecycle", "node.attr"];
 
+const AFFIXES: [&str; 2] = ["namePrefix", "nameSuffix"];
+
+pub(super) const NAME: &[&str] = &["metadata", "name"];
+pub(super) const NAMESPACE: &[&str] = &["metadata", "namespace"];
+/// A merge patch finds its object by these fields, and any other patch changes them.
+const IDENTITY: [&[&str]; 3] = [&["kind"], NAME, NAMESPACE];
+
 /// The patches of one kustomization, without the harmless ones.
 #[derive(Default)]
 pub(super) struct Patches {
@@ -22,13 +29,82 @@ pub(super) struct Patches {
 struct Target {
     kind: Pattern,
     name: Pattern,
-    patch: Place,
+    change: Change,
+}
+
+/// What a patch may do to an object.
+#[derive(Clone)]
+pub(super) struct Change {
+    pub place: Place,
+    fields: Vec<Field>,
+    /// Whether it only adds a prefix or a suffix to the name.
+    pub is_affix: bool,
+}
+
+/// A field that may matter, with all that is below it.
+#[derive(Clone, Default)]
+struct Field {
+    /// Without the positions in lists. Empty for the whole object.
+    path: Vec<String>,
+    /// Its new value, if that is known to be a number.
+    number: Option<u64>,
 }
 
 enum Pattern {
     Any,
     Word(String),
     Expression(Regex),
+}
+
+impl Field {
+    fn new(path: &[&str], value: &Value) -> Self {
+        Self {
+            path: path.iter().map(|name| name.replace("~1", "/")).collect(),
+            number: value.as_u64(),
+        }
+    }
+
+    /// For the segments of a path, which may select entries of lists. None if it is harmless.
+    fn at<'a>(segments: impl Iterator<Item = &'a str>, value: &Value) -> Option<Self> {
+        let is_entry = |segment: &&str| {
+            ["-", "*"].contains(segment) || segment.contains('=') || segment.parse::<u32>().is_ok()
+        };
+        let field = Self::new(&Vec::from_iter(segments.filter(|it| !is_entry(it))), value);
+        let path = Vec::from_iter(field.path.iter().map(String::as_str));
+        (IDENTITY.contains(&&*path) || !is_harmless(&path)).then_some(field)
+    }
+}
+
+impl Change {
+    fn new(place: Place, fields: Vec<Field>) -> Self {
+        Self { place, fields, is_affix: false }
+    }
+
+    pub(super) fn affix(place: Place) -> Self {
+        Self { is_affix: true, ..Self::new(place, vec![Field::new(NAME, &Value::Null)]) }
+    }
+
+    /// It may give an object any name and any namespace.
+    pub(super) fn of_identity(place: Place) -> Self {
+        Self::new(place, [NAME, NAMESPACE].map(|path| Field::new(path, &Value::Null)).into())
+    }
+
+    pub(super) fn touches(&self, path: &[&str]) -> bool {
+        self.fields.iter().any(|field| field.path.iter().zip(path).all(|(own, name)| own == name))
+    }
+
+    /// Whether an object stays what it is, under another name or in another namespace.
+    pub(super) fn only_renames(&self) -> bool {
+        self.fields.iter().all(|field| field.path == NAME || field.path == NAMESPACE)
+    }
+
+    /// Takes out of an object each field that it may set to anything but a number above one.
+    pub(super) fn erase(&self, object: &mut Value) {
+        for field in self.fields.iter().filter(|it| it.number.is_none_or(|number| number <= 1)) {
+            let found = field.path.iter().try_fold(&mut *object, |it, name| it.get_mut(name));
+            found.map(Value::take);
+        }
+    }
 }
 
 impl Pattern {
@@ -86,17 +162,25 @@ pub(super) fn deciding_variable(object: &Value) -> Option<&str> {
     })
 }
 
-/// Whether a merge patch or a JSON patch touches a field that is not known to be harmless.
-fn decides(patch: &Value) -> bool {
+/// Whether a kustomization, or a resource with its fields, adds a prefix or a suffix to each name.
+pub(super) fn has_affix(fields: &Value) -> bool {
+    AFFIXES.iter().any(|field| !text(&fields[field]).is_empty())
+}
+
+/// The fields that a merge patch or a JSON patch touches, and that are not known to be harmless.
+fn deciding_fields(patch: &Value) -> Vec<Field> {
     let Some(operations) = patch.as_array() else {
-        return changed_fields(patch).iter().any(|(path, _)| !is_harmless(path));
+        let deciding = changed_fields(patch).into_iter().filter(|(path, _)| !is_harmless(path));
+        return deciding.map(|(path, value)| Field::new(&path, value)).collect();
     };
-    operations.iter().filter(|operation| operation["op"] != "test").any(|operation| {
+    let deciding =
+        operations.iter().filter(|it| it["op"] != "test" && !sets_harmless_annotations(it));
+    let fields = deciding.flat_map(|operation| {
         let moved = if operation["op"] == "move" { operation["from"].as_str() } else { None };
-        let mut pointers = moved.into_iter().chain([text(&operation["path"])]);
-        !sets_harmless_annotations(operation)
-            && pointers.any(|pointer| !is_harmless_at(pointer.split('/').skip(1)))
-    })
+        let pointers = moved.into_iter().chain([text(&operation["path"])]);
+        pointers.filter_map(|pointer| Field::at(pointer.split('/').skip(1), &operation["value"]))
+    });
+    fields.collect()
 }
 
 /// An object without annotations gets its first ones as a whole map, so the value shows them.
@@ -104,7 +188,7 @@ fn sets_harmless_annotations(operation: &Value) -> bool {
     matches!(text(&operation["op"]), "add" | "replace")
         && text(&operation["path"]).ends_with("/annotations")
         && operation["value"].is_object()
-        && !decides(&json!({"annotations": operation["value"]}))
+        && deciding_fields(&json!({"annotations": operation["value"]})).is_empty()
 }
 
 /// The segments of a path of Kustomize, which has a name with dots in brackets.
@@ -114,27 +198,22 @@ fn segments(path: &str) -> impl Iterator<Item = &str> {
     names.filter(|name| !name.is_empty())
 }
 
-/// The same for the segments of a path, which may select entries of lists.
-fn is_harmless_at<'a>(segments: impl Iterator<Item = &'a str>) -> bool {
-    let is_entry = |segment: &&str| {
-        ["-", "*"].contains(segment) || segment.contains('=') || segment.parse::<u32>().is_ok()
-    };
-    let fields = segments.filter(|segment| !is_entry(segment));
-    let fields: Vec<String> = fields.map(|field| field.replace("~1", "/")).collect();
-    is_harmless(&fields.iter().map(String::as_str).collect::<Vec<_>>())
-}
-
 impl Patches {
-    /// The places of those that may change this object. With `renames`, it may have a longer name.
-    pub(super) fn of(&self, kind: &str, name: &str, renames: bool) -> impl Iterator<Item = &Place> {
+    /// Those that may change this object. With `renames`, it may have a longer name.
+    pub(super) fn of(
+        &self,
+        kind: &str,
+        name: &str,
+        renames: bool,
+    ) -> impl Iterator<Item = &Change> {
         let fits =
             move |it: &&Target| it.kind.matches(kind, false) && it.name.matches(name, renames);
-        self.targets.iter().filter(fits).map(|it| &it.patch)
+        self.targets.iter().filter(fits).map(|it| &it.change)
     }
 
     pub(super) fn add_inline(&mut self, origin: Origin<'_>, fields: &Value) {
         for (patch, place) in origin.entries(fields, "patches") {
-            self.add_patch(&patch["target"], text(&patch["patch"]), |_| place.clone());
+            self.add_patch(patch, text(&patch["patch"]), |_| place.clone());
         }
         self.add_fields(origin, fields);
     }
@@ -145,27 +224,37 @@ impl Patches {
                 continue;
             }
             for kind in ["Deployment", "StatefulSet"] {
-                self.add_target(&json!({"kind": kind, "name": entry["name"]}), place.clone());
+                let fields = vec![Field::new(&["spec", "replicas"], &entry["count"])];
+                let target = json!({"kind": kind, "name": entry["name"]});
+                self.add(&target, Change::new(place.clone(), fields));
             }
         }
-        let annotations = fields["commonAnnotations"].as_object();
-        if annotations.is_some_and(|all| decides(&json!({"metadata": {"annotations": all}}))) {
-            self.add_target(&Value::Null, origin.field("commonAnnotations"));
+        if let Some(all) = fields["commonAnnotations"].as_object() {
+            let fields = deciding_fields(&json!({"metadata": {"annotations": all}}));
+            self.add(&Value::Null, Change::new(origin.field("commonAnnotations"), fields));
+        }
+    }
+
+    pub(super) fn add_affixes(&mut self, origin: Origin<'_>, fields: &Value) {
+        for field in AFFIXES.iter().filter(|field| !text(&fields[field]).is_empty()) {
+            self.add(&Value::Null, Change::affix(origin.field(field)));
         }
     }
 
     pub(super) fn add_replacement(&mut self, replacement: &Value, place: &Place) {
         for target in list(&replacement["targets"]) {
-            if !texts(&target["fieldPaths"]).all(|path| is_harmless_at(segments(path))) {
-                self.add_target(&target["select"], place.clone());
-            }
+            let mut paths = Vec::from_iter(texts(&target["fieldPaths"]));
+            // The default of Kustomize.
+            paths.extend(paths.is_empty().then_some("metadata.name"));
+            let fields = paths.iter().filter_map(|path| Field::at(segments(path), &Value::Null));
+            self.add(&target["select"], Change::new(place.clone(), fields.collect()));
         }
     }
 
     /// A patch that cannot be read may change anything. `place` finds a document of the patch.
     pub(super) fn add_patch(
         &mut self,
-        target: &Value,
+        entry: &Value,
         text: &str,
         place: impl Fn(&Document<'_>) -> Place,
     ) {
@@ -174,16 +263,28 @@ impl Patches {
         let parts = if parts.is_empty() { documents("~").0 } else { parts };
         for part in parts.iter().take(if whole.is_some() { 1 } else { usize::MAX }) {
             let patch = whole.as_ref().or(part.value.as_ref().ok()).unwrap_or(&Value::Null);
-            if decides(patch) {
-                let own = json!({"kind": patch["kind"], "name": patch["metadata"]["name"]});
-                self.add_target(if target.is_object() { target } else { &own }, place(part));
+            let mut fields = deciding_fields(patch);
+            for (option, path) in [("allowNameChange", NAME), ("allowKindChange", &["kind"])] {
+                if entry["options"][option] == true {
+                    fields.push(Field::new(path, &Value::Null));
+                }
             }
+            let own = json!({"kind": patch["kind"], "name": patch["metadata"]["name"]});
+            let target = if entry["target"].is_object() { &entry["target"] } else { &own };
+            self.add(target, Change::new(place(part), fields));
         }
     }
 
-    pub(super) fn add_target(&mut self, target: &Value, patch: Place) {
-        let [kind, name] = [&target["kind"], &target["name"]].map(Pattern::of);
-        self.targets.push(Target { kind, name, patch });
+    /// For what may change any field of any object.
+    pub(super) fn add_unknown(&mut self, place: Place) {
+        self.add(&Value::Null, Change::new(place, vec![Field::default()]));
+    }
+
+    fn add(&mut self, target: &Value, change: Change) {
+        if !change.fields.is_empty() {
+            let [kind, name] = [&target["kind"], &target["name"]].map(Pattern::of);
+            self.targets.push(Target { kind, name, change });
+        }
     }
 }
 

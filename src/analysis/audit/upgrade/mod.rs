@@ -46,7 +46,7 @@ const WORK_MAX: usize = 30_000;
 pub(crate) const LOST_DATA: &str = "lost-data:";
 /// The name of all obstacles that Longhorn's instance managers cause. Their own names change with
 /// each release of Longhorn.
-pub(super) const LONGHORN: &str = "Longhorn";
+pub(crate) const LONGHORN: &str = "Longhorn";
 /// The name of the obstacle that budgets could not be listed.
 pub(super) const UNLISTED_BUDGETS: &str = "PodDisruptionBudgets";
 
@@ -82,12 +82,17 @@ impl Upgrade<'_> {
         let mut chance = ChaCha8Rng::seed_from_u64(0);
         let mut wanted = ORDERS_MIN;
         let mut hung = 0;
+        let mut is_certain = true;
         let mut work = 0;
         while report.orders < wanted && work < WORK_MAX {
             let mut rollout = Rollout::new(self, today, &standing, has_guard, report.orders);
             let steps = rollout.play(&order, &mut report);
             let hangs = steps.iter().any(|node| !node.blocked.is_empty() || node.is_stuck());
             hung += u64::from(hangs);
+            is_certain &= steps.iter().any(|node| {
+                let mut blockers = node.blocked.iter().map(|drain| &drain.blocked_by);
+                blockers.any(|it| !report.doubted_blocks.contains(it)) || node.is_stuck()
+            });
             if report.orders == 0 || (hangs && hung == 1) {
                 report.steps = steps;
             }
@@ -102,7 +107,7 @@ impl Upgrade<'_> {
         }
         report.orders_limited = report.orders < wanted;
         self.add_doubts(&nodes, groups, &mut report);
-        if hung == report.orders {
+        if is_certain {
             report.outcome = Ending::Hangs;
         } else if report.obstacles.iter().any(|obstacle| obstacle.kind.is_of_drain()) {
             report.outcome = Ending::MayHang;

@@ -40,6 +40,9 @@ pub(crate) struct UpgradeReport {
     /// The databases from manifests whose operators may create PodDisruptionBudgets that Quorate
     /// does not know.
     pub unknown_budgets: BTreeSet<String>,
+    /// What has blocked a drain here, but may block none in any environment of the manifests.
+    #[serde(skip)]
+    pub doubted_blocks: BTreeSet<String>,
     /// The nodes to upgrade that are cordoned already.
     pub cordoned: BTreeSet<Str>,
     /// The risk for each pending replica that would take over without the newest writes.

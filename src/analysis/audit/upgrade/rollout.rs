@@ -14,6 +14,7 @@ use crate::analysis::drain::{
     Variation, longhorn,
 };
 use crate::analysis::forecast::Scheduling;
+use crate::analysis::rendering::is_block_doubted;
 use crate::analysis::words;
 use crate::model::Str;
 use crate::placement::GroupStanding;
@@ -113,6 +114,12 @@ impl Rollout<'_> {
             drained.blocked.retain(|drain| drain.blocked_by != NO_CONTROLLER);
             for drain in &drained.blocked {
                 let next = held.next();
+                let gaps = &self.today.view.snapshot().gaps;
+                let mut keys =
+                    next.iter().flat_map(|it| &it.budgets).map(|it| budgets.get(*it).key());
+                if keys.any(|key| is_block_doubted(gaps, &key)) {
+                    report.doubted_blocks.insert(drain.blocked_by.clone());
+                }
                 let held = if report.has(true, &drain.blocked_by) { None } else { next };
                 report.add(self.explain(drain, held, &drains, &groups, report), order);
             }
