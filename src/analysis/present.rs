@@ -20,6 +20,9 @@ pub(crate) struct Present {
     pub down: BTreeSet<String>,
     /// The groups that may not serve, and the resources that are not judged, each with the reason.
     pub unknown: BTreeMap<String, String>,
+    /// Those resources. They have descriptions, which no command takes as the name of a database.
+    #[serde(skip)]
+    pub left_out: BTreeSet<String>,
     /// How many charts, applications and listed paths were not read.
     pub unread_charts: usize,
     /// The namespaces that the input lacks, although it has their volumes.
@@ -47,6 +50,7 @@ impl Present {
             down: BTreeSet::new(),
             down_nodes: down_nodes.map(|node| node.name.clone()).collect(),
             unknown: gaps.left_out().map(|name| (name, LEFT_OUT.to_owned())).collect(),
+            left_out: gaps.left_out().collect(),
             unread_charts: gaps.unread(),
             changed_budgets: ChangedBudget::all(view.snapshot(), groups),
             renderings: BTreeMap::new(),

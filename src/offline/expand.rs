@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rustc_hash::FxHashMap;
 use xxhash_rust::xxh3::xxh3_64;
 
+pub(crate) use self::claims::bind_named;
 pub(crate) use self::numbers::{ExpandError, too_many_members, wrong_replicas};
 use crate::api::creation::{add_labels, admit_claim, owner_reference, pod_of_set, pod_of_template};
 use crate::api::decode::Objects;

@@ -177,7 +177,10 @@ pub(super) fn doubts(
         let title = format!("the effect on {name} is not known");
         let facts = Card::new("Unknown", Tone::Warning, title).say(Label::Cause, reason);
         let gist = Gist::of_database(Effect::NotKnown, database(group)).because(reason);
-        let audit = Command::quorate("audit").operand(database(group));
+        let mut audit = Command::quorate("audit");
+        if !now.left_out.contains(group) {
+            audit = audit.operand(database(group));
+        }
         let step = Step::inspect("run the audit, and follow its advice", audit);
         let (changed_by, step) = now.renderings.get(group).cloned().unwrap_or((Vec::new(), step));
         Entry { changed_by, ..Entry::new(Severity::Medium, gist, name, facts) }.fixed_by(step, call)

@@ -12,7 +12,7 @@ use crate::api::{self, Object, Objects};
 use crate::framework::{Framework, ProfileError, Registry};
 use crate::model::{Labels, PodKey, Selector, Str};
 use crate::moves::Schedulers;
-use crate::offline::expand::missing_pods;
+use crate::offline::expand::{bind_named, missing_pods};
 use crate::snapshot::{PodInfo, Snapshot};
 
 /// Adds the workloads of `rendered` to a cluster, in place of those with the same names. Returns
@@ -34,6 +34,10 @@ pub(crate) fn install(
 
     let known: BTreeSet<PodKey> = keys(&cluster.persistent_volume_claims);
     rendered.persistent_volume_claims.retain(|claim| !known.contains(&claim.key()));
+    let known = keys(&cluster.persistent_volumes);
+    rendered.persistent_volumes.retain(|volume| !known.contains(&volume.key()));
+    cluster.persistent_volumes.extend(rendered.persistent_volumes);
+    bind_named(&mut rendered.persistent_volume_claims, &cluster.persistent_volumes);
     replace(&mut cluster.storage_classes, rendered.storage_classes);
     let immediate = immediate_claims(cluster, &rendered.persistent_volume_claims);
     cluster.gaps.immediate_claims.extend(immediate);

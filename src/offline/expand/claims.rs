@@ -1,12 +1,13 @@
-//! Finds the claims that StatefulSets would still create.
+//! Finds the claims that StatefulSets would still create, and binds those that name a volume.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::ordinals;
 use crate::api::creation::claims_of_set;
 use crate::api::decode::Objects;
 use crate::api::{self, Object};
 use crate::model::PodKey;
+use crate::snapshot::volumes::BIND_COMPLETED;
 
 /// The missing claims of the pending pods of StatefulSets.
 pub(super) fn missing(objects: &Objects) -> Vec<api::PersistentVolumeClaim> {
@@ -26,4 +27,26 @@ pub(super) fn missing(objects: &Objects) -> Vec<api::PersistentVolumeClaim> {
     }
     claims.retain(|claim| !known.contains(&claim.key()));
     claims
+}
+
+/// Binds each of these new claims to the volume that it names, as Kubernetes would, unless that is
+/// set aside for another claim. The namespaces of a folder can be in different clusters, so each
+/// may take the same volume once.
+pub(crate) fn bind_named(
+    claims: &mut [api::PersistentVolumeClaim],
+    volumes: &[api::PersistentVolume],
+) {
+    let volumes = BTreeMap::from_iter(volumes.iter().map(|it| (&it.metadata.name, &it.spec)));
+    let mut taken = BTreeSet::new();
+    for claim in claims {
+        let Some(volume) = volumes.get(&claim.spec.volume_name) else { continue };
+        let meta = &mut claim.metadata;
+        let owner = volume.claim_ref.as_ref();
+        if owner.is_none_or(|it| it.namespace == meta.namespace && it.name == meta.name)
+            && taken.insert((meta.namespace.clone(), claim.spec.volume_name.clone()))
+        {
+            meta.annotations.insert(BIND_COMPLETED.into(), "yes".into());
+            claim.status.phase = "Bound".into();
+        }
+    }
 }

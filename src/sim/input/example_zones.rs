@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::api::creation::admit;
 use crate::api::workload::WorkloadSpec;
 use crate::api::{self, Objects, requests};
-use crate::model::Str;
+use crate::model::{NodeSelector, Str};
 use crate::placement::{HOST, ZONE};
 
 const EXAMPLE_ZONES: [&str; 3] = ["a", "b", "c"];
@@ -121,9 +121,12 @@ fn workloads(rendered: &Objects) -> impl Iterator<Item = &WorkloadSpec> {
     sets.chain(rendered.deployments.iter().map(|one| &one.spec))
 }
 
-/// The labels of nodes in the node selectors and required affinities of the workloads.
+/// The labels of nodes in the node selectors and required affinities of the workloads, and the
+/// hosts that volumes are on.
 pub(crate) fn selected_labels(rendered: &Objects) -> Vec<(&str, &str)> {
-    workloads(rendered).flat_map(labels_of).collect()
+    let affinities = rendered.persistent_volumes.iter().flat_map(|it| &it.spec.node_affinity);
+    let of_volumes = affinities.flat_map(|it| &it.required).flat_map(required_labels);
+    workloads(rendered).flat_map(labels_of).chain(of_volumes.filter(|it| it.0 == HOST)).collect()
 }
 
 fn labels_of(workload: &WorkloadSpec) -> Vec<(&str, &str)> {
@@ -131,11 +134,14 @@ fn labels_of(workload: &WorkloadSpec) -> Vec<(&str, &str)> {
     let mut labels = Vec::from_iter(spec.node_selector.iter().map(|(key, it)| (&**key, &**it)));
     let required =
         spec.affinity.iter().filter_map(|all| all.node_affinity.as_ref()?.required.as_ref());
-    let terms = required.flat_map(|selector| &selector.node_selector_terms);
-    for rule in terms.flat_map(|term| &term.match_expressions).filter(|it| it.operator == "In") {
-        labels.extend(rule.values.iter().map(|value| (&*rule.key, &**value)));
-    }
+    labels.extend(required.flat_map(required_labels));
     labels
+}
+
+fn required_labels(selector: &NodeSelector) -> impl Iterator<Item = (&str, &str)> {
+    let rules = selector.node_selector_terms.iter().flat_map(|term| &term.match_expressions);
+    let rules = rules.filter(|rule| rule.operator == "In");
+    rules.flat_map(|rule| rule.values.iter().map(|value| (&*rule.key, &**value)))
 }
 
 /// With so many hosts, one zone alone has room for all pods.

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use thiserror::Error;
 
-use crate::api::decode::{BrokenWorkload, has_variable, object_name};
-use crate::api::operators::{Members, OperatorBudgets, members, text};
+use crate::api::decode::{BrokenWorkload, InputGaps, has_variable, object_name};
+use crate::api::operators::{Members, OperatorBudgets, is_switched_off, members, text};
 use crate::api::{self, CustomResource, FieldProblem, Object, Objects};
 use crate::groups::{Preset, is_kind_of_servers, is_known_kind};
 use crate::model::{PodKey, Str};
@@ -59,7 +59,10 @@ pub(super) fn derive_workloads(
         let found = by_name.get(&id).zip(by_namespace.get(&*resource.metadata.namespace));
         let Some((object, beside)) = found else { continue };
 
-        let all = members(&resource.group, object, beside);
+        let mut all = members(&resource.group, object, beside);
+        if is_off(resource, &objects.gaps) {
+            all.iter_mut().for_each(|members| members.replicas = 0.into());
+        }
         let warnings = all.iter().flat_map(|members| &members.warning);
         objects.mistakes.extend(warnings.map(|text| format!("{}: {text}", name(resource))));
         let overlay = objects.gaps.overlaid.get(&name(resource));
@@ -218,7 +221,13 @@ fn uid_of_set(owner: &CustomResource, name: &str) -> Str {
 pub(crate) fn unjudged(objects: &Objects, presets: &[Preset]) -> Vec<String> {
     let applied = applied(objects);
     let open = objects.custom_resources.iter().filter(|it| !applied.contains(&name(it)));
+    let open = open.filter(|resource| !is_off(resource, &objects.gaps));
     open.filter(|resource| may_be_database(resource, presets)).map(name).collect()
+}
+
+/// Whether its operator runs no pods for it, and no other file may change that.
+fn is_off(resource: &CustomResource, gaps: &InputGaps) -> bool {
+    is_switched_off(&resource.spec) && !gaps.overlaid.contains_key(&name(resource))
 }
 
 /// Without a number of servers, a kind such as `Postgres` declares a database within a server.
