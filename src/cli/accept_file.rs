@@ -3,13 +3,17 @@
 //! It looks like YAML, but YAML would cut `see ticket #123` at the `#`, and refuse `plan: move`. So
 //! YAML reads only what is clearly written for it: quotes, blocks, and a whole file of JSON.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, anyhow, ensure};
 
-use crate::analysis::audit::upgrade::LOST_DATA;
-use crate::model::{Str, yaml_problem_in};
+use super::cluster::warn;
+use crate::analysis::audit::upgrade::{LONGHORN, LOST_DATA, UNLISTED_BUDGETS};
+use crate::api::{Object, Objects};
+use crate::model::{Str, any_of, yaml_problem_in};
+use crate::placement::map::Map;
 
+const NAMES_SHOWN_MAX: usize = 10;
 const EXPECTED: &str = "expected lines such as `shop/queue: the reason`";
 
 pub(super) fn parse(text: &str) -> anyhow::Result<BTreeMap<String, Str>> {
@@ -24,6 +28,44 @@ pub(super) fn parse(text: &str) -> anyhow::Result<BTreeMap<String, Str>> {
         ensure!(reasons.insert(name, reason).is_none(), "line {line} repeats a database");
     }
     Ok(reasons)
+}
+
+/// Warns of each line that names nothing in the cluster, and so accepts nothing. An overlay can
+/// move a database, so the warning has its namesakes in other namespaces.
+pub(super) fn warn_of_stale_lines(reasons: &BTreeMap<String, Str>, map: &Map, objects: &Objects) {
+    let databases = map.databases.iter();
+    let databases =
+        databases.flat_map(|it| [it.name.clone(), format!("{}/{}", it.namespace, it.cluster)]);
+    // A forecast also has obstacles that belong to no database.
+    let others = (objects.pod_disruption_budgets.iter().map(Object::key))
+        .chain(objects.pods.iter().map(Object::key))
+        .chain(objects.persistent_volume_claims.iter().map(Object::key))
+        .map(|key| key.to_string())
+        .chain(objects.nodes.iter().map(|node| node.metadata.name.to_string()))
+        .chain(objects.gaps.left_out())
+        .chain([LONGHORN, UNLISTED_BUDGETS].map(str::to_owned));
+    let known = BTreeSet::from_iter(databases.chain(others));
+    let mut namesakes: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for name in &known {
+        namesakes.entry(without_namespace(name)).or_default().push(name);
+    }
+
+    for line in reasons.keys() {
+        let (prefix, name) =
+            line.strip_prefix(LOST_DATA).map_or(("", &**line), |it| (LOST_DATA, it));
+        if known.contains(name) {
+            continue;
+        }
+        let hint = namesakes.get(without_namespace(name)).map(|all| {
+            let all = any_of(all.iter().map(|new| format!("{prefix}{new}")), NAMES_SHOWN_MAX);
+            format!(". If it is in another namespace now, write {all}")
+        });
+        warn(format_args!("--accept: there is no database {name}{}", hint.unwrap_or_default()));
+    }
+}
+
+fn without_namespace(name: &str) -> &str {
+    name.split_once('/').map_or(name, |(_, rest)| rest)
 }
 
 /// Each entry with the number of its first line. An indented line continues a reason, unless it

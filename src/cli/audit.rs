@@ -84,7 +84,6 @@ pub(crate) fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<Ex
     let gates = fail_on::gates(&args.fail_on, Gate::DEFAULT, &Gate::None)?;
     let lost = losses(&args.if_lost).context("--if-lost")?;
     let named = args.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
-    let accepted: Vec<String> = named.keys().cloned().collect();
     let selection = args.selector.and(database);
     let mut lacks_policies = false;
     let cluster = args.scope.read_for(selection)?;
@@ -109,16 +108,7 @@ pub(crate) fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<Ex
     })?;
     audited.report.connect(&args.scope.invocation().connection());
     let Audited { map, report } = &audited;
-    let is_known = |name: &String| {
-        let mut databases = map.databases.iter();
-        databases
-            .any(|one| one.name == *name || format!("{}/{}", one.namespace, one.cluster) == *name)
-    };
     warn_of_cut_sizes(report);
-    let shows_all = args.scope.namespace.is_none() && selection.arguments().is_empty();
-    for name in accepted.iter().filter(|name| shows_all && !is_known(name)) {
-        warn(format_args!("--accept: there is no database {name}"));
-    }
     let mut failure = Failure::of_audit(report, gates);
     // Without --fail-on, the command is also for people with few rights.
     if lacks_policies && args.fail_on.iter().any(|gate| *gate != Gate::None) {
@@ -231,10 +221,17 @@ pub(super) fn ask_selected<T>(
         budgets: has_budgets.then_some(&*objects.pod_disruption_budgets),
         pods: &objects.pods,
         namespace: scope.namespace.as_deref(),
-        accepted: &Acceptances::new(accepted, &objects.custom_resources, &objects.stateful_sets),
+        accepted: &Acceptances::new(
+            accepted.clone(),
+            &objects.custom_resources,
+            &objects.stateful_sets,
+        ),
         lost: &[],
         seed: 0,
     };
+    if !accepted.is_empty() && scope.namespace.is_none() && selection.arguments().is_empty() {
+        accept_file::warn_of_stale_lines(&accepted, &map(&question), &objects);
+    }
     let answer = answer(&question, &objects);
     // The process ends soon. Freeing the memory of a large cluster would only take time.
     std::mem::forget(objects);

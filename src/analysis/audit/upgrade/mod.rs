@@ -48,7 +48,7 @@ pub(crate) const LOST_DATA: &str = "lost-data:";
 /// each release of Longhorn.
 pub(crate) const LONGHORN: &str = "Longhorn";
 /// The name of the obstacle that budgets could not be listed.
-pub(super) const UNLISTED_BUDGETS: &str = "PodDisruptionBudgets";
+pub(crate) const UNLISTED_BUDGETS: &str = "PodDisruptionBudgets";
 
 /// The upgrade that a user asks about.
 #[derive(Clone, Copy)]
