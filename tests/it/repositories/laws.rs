@@ -6,28 +6,42 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use super::draw::{NAMES, Repository, application, repository};
+use super::draw::{Environment, MOVED, NAMES, Repository, application, repository};
 use crate::command::{json, saved_as, saved_folder};
 use crate::control_plane::programs;
 use crate::fix::reader::{list, text};
 
 const UNKNOWN: [&str; 4] = ["incomplete", "uncertainStop", "noPrimary", "noOperator"];
 
+/// The share of the databases that get a verdict for the folder, among those that have one in each
+/// environment. Most repositories here have a patch or copies that differ, and it is 0.71 in 500.
+const VERDICTS_MIN: f64 = 0.6;
+
 /// What the audit and the forecast of an upgrade say about an input.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Verdicts {
-    /// For each name of a database or a budget: the kinds of its findings and obstacles, each with
-    /// whether it names a file that may change it.
+    /// For each [`name`] of a database or a budget: the kinds of its findings and obstacles, each
+    /// with whether it names a file that may change it.
     problems: BTreeMap<String, BTreeMap<String, bool>>,
     /// The databases whose placement is not known, and those whose budgets are not.
     unknown: BTreeSet<String>,
     unknown_drains: BTreeSet<String>,
-    hangs: bool,
+    /// With their namespaces and their whole names.
+    databases: BTreeSet<String>,
+    outcome: String,
 }
 
-/// `orders` for `shop/orders/instances` and for `shop/orders-primary`.
+/// `shop/orders` for `shop/orders/instances`, for `shop/orders-primary` and for `shop/xorders`.
 fn name(object: &Value) -> String {
-    text(object).split(['/', '-']).nth(1).unwrap_or_default().to_owned()
+    let (namespace, rest) = text(object).split_once('/').unwrap_or_default();
+    let own = rest.split(['/', '-']).next().unwrap_or_default();
+    let mut known = NAMES.into_iter().chain(["web", "extra"]);
+    format!("{namespace}/{}", known.find(|it| own.contains(it)).unwrap_or(own))
+}
+
+/// Without the namespace.
+fn short(name: &str) -> &str {
+    name.rsplit('/').next().unwrap_or_default()
 }
 
 impl Verdicts {
@@ -35,7 +49,9 @@ impl Verdicts {
         let audit = json("audit", &[input, nodes]);
         let mut found = Self::default();
         for group in list(&audit["groups"]) {
-            let own = found.problems.entry(text(&group["cluster"]).into()).or_default();
+            let database = format!("{}/{}", text(&group["namespace"]), text(&group["cluster"]));
+            let own = found.problems.entry(name(&json!(database))).or_default();
+            found.databases.insert(database);
             own.extend((group["canLose"] == 0).then(|| ("fragile".into(), false)));
         }
         for finding in list(&audit["findings"]).filter(|it| it["group"].is_string()) {
@@ -50,21 +66,19 @@ impl Verdicts {
         found
     }
 
-    fn of(input: &str, nodes: &str) -> Self {
-        let mut found = Self::of_audit(input, nodes);
+    fn with_upgrade(mut self, input: &str, nodes: &str) -> Self {
         let upgrade = json("what-if upgrade", &[input, nodes]);
-        found.hangs = upgrade["outcome"] == "hangs";
-        found.unknown_drains = list(&upgrade["unknownBudgets"]).map(name).collect();
+        self.outcome = text(&upgrade["outcome"]).to_owned();
         for obstacle in list(&upgrade["obstacles"]).filter(|it| it["accepted"].is_null()) {
             // Budgets that select the same pods share an obstacle.
             for name in text(&obstacle["object"]).split(" and ").map(|it| name(&it.into())) {
                 if text(&obstacle["kind"]).starts_with("may") && obstacle["changedBy"].is_array() {
-                    found.unknown_drains.insert(name.clone());
+                    self.unknown_drains.insert(name.clone());
                 }
-                found.add(name, obstacle);
+                self.add(name, obstacle);
             }
         }
-        found
+        self
     }
 
     fn add(&mut self, name: String, problem: &Value) {
@@ -85,35 +99,81 @@ impl Verdicts {
     }
 }
 
+fn is_tool(object: &Value) -> bool {
+    ["Application", "ApplicationSet", "Kustomization"].contains(&text(&object["kind"]))
+}
+
 fn save(files: &BTreeMap<String, Value>, rename: impl Fn(&str) -> String) -> String {
     let yaml = |it: &Value| {
         let text = serde_saphyr::to_string(it).unwrap();
-        if it["resources"].is_array() { rename(&text) } else { text }
+        if it["resources"].is_array() || is_tool(it) { rename(&text) } else { text }
     };
     let all = Vec::from_iter(files.iter().map(|(name, it)| (rename(name), yaml(it))));
     saved_folder(&Vec::from_iter(all.iter().map(|(name, text)| (&**name, &**text))))
 }
 
-fn render(environment: &Path) -> String {
-    if environment.join("kustomization.yaml").exists() {
-        let output =
-            programs::command("kubectl").arg("kustomize").arg(environment).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-        return saved_as("rendered.yaml", output.stdout);
+fn kustomize(folder: &Path) -> String {
+    let output = programs::command("kubectl").arg("kustomize").arg(folder).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+fn objects_in(path: &Path) -> String {
+    if path.join("kustomization.yaml").exists() {
+        return kustomize(path);
     }
-    let files = match fs::read_dir(environment) {
+    let files = match fs::read_dir(path) {
         Ok(entries) => entries.map(|entry| entry.unwrap().path()).collect(),
-        Err(_) => vec![environment.to_owned()],
+        Err(_) => vec![path.to_owned()],
     };
-    let texts = files.iter().map(|file| fs::read_to_string(file).unwrap());
-    saved_as("rendered.yaml", Vec::from_iter(texts).join("---\n"))
+    Vec::from_iter(files.iter().map(|file| fs::read_to_string(file).unwrap())).join("---\n")
+}
+
+fn render(repository: &Path, Environment { paths, tool }: &Environment) -> String {
+    let parts = Vec::from_iter(paths.iter().map(|path| objects_in(&repository.join(path))));
+    let mut objects = parts.join("---\n");
+    if let Some(mut fields) = tool.clone() {
+        fields["resources"] = json!(["all.yaml"]);
+        saved_as("tool/all.yaml", objects);
+        let file = saved_as("tool/kustomization.yaml", fields.to_string());
+        objects = kustomize(Path::new(&file).parent().unwrap());
+    }
+    saved_as("rendered.yaml", objects)
+}
+
+/// The databases of a folder are those of its environments. One that is renamed is not known.
+fn wrong_names(whole: &Verdicts, parts: &[Verdicts]) -> Vec<String> {
+    let real = BTreeSet::from_iter(parts.iter().flat_map(|part| part.databases.iter().cloned()));
+    let is_doubted = |database: &String| {
+        let plain = name(&json!(database));
+        match database.starts_with(MOVED) {
+            true => whole.unknown.iter().any(|it| short(it) == short(&plain)),
+            false => plain != *database && whole.unknown.contains(&plain),
+        }
+    };
+    let missed = real.difference(&whole.databases).filter(|it| !is_doubted(it));
+    let invented = whole.databases.difference(&real).filter(|it| !whole.unknown.contains(*it));
+    let missed = missed.map(|database| format!("{database} is missing"));
+    missed.chain(invented.map(|database| format!("no environment has {database}"))).collect()
+}
+
+fn wrong_outcome(whole: &Verdicts, parts: &[Verdicts]) -> Option<String> {
+    let real = Vec::from_iter(parts.iter().map(|part| &*part.outcome));
+    let is_right = match &*whole.outcome {
+        "finishes" => real.iter().all(|outcome| *outcome == "finishes"),
+        "hangs" => real.contains(&"hangs"),
+        other => other == "mayHang",
+    };
+    (!is_right)
+        .then(|| format!("the outcome is {}, but the environments have {real:?}", whole.outcome))
 }
 
 /// The laws that the answer for a folder breaks.
 fn broken(drawn: &Repository, whole: &Verdicts, parts: &[Verdicts]) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut wrong = wrong_names(whole, parts);
+    wrong.extend(wrong_outcome(whole, parts));
     let names = parts.iter().chain([whole]).flat_map(|it| it.problems.keys());
-    for name in BTreeSet::from_iter(names) {
+    for name in BTreeSet::from_iter(names.filter(|name| !name.starts_with(MOVED))) {
         let own = whole.kinds(name);
         let real = BTreeSet::from_iter(parts.iter().flat_map(|part| part.kinds(name)));
         for kind in real.difference(&own).filter(|kind| !whole.doubts(name, kind)) {
@@ -129,13 +189,17 @@ fn broken(drawn: &Repository, whole: &Verdicts, parts: &[Verdicts]) -> Vec<Strin
                 wrong.push(format!("{name} is worse than all environments: {kind}"));
             }
         }
-        if NAMES.contains(&&**name) && !drawn.changed.contains(&**name) && own != real {
+        if NAMES.contains(&short(name)) && !drawn.changed.contains(short(name)) && own != real {
             wrong.push(format!("{name} is alike everywhere, but has {own:?}, not {real:?}"));
         }
     }
-    if parts.iter().all(|part| part.hangs) && !whole.hangs && !drawn.has_patch {
-        let blocks = |name| parts.iter().all(|part| part.kinds(name).contains("blocks"));
-        let always = NAMES.into_iter().chain(["web"]).find(|name| blocks(name));
+    if whole.outcome != "hangs" && !drawn.has_patch && !drawn.has_quota {
+        let blocks = |name: &&String| parts.iter().all(|part| part.kinds(name).contains("blocks"));
+        let always = whole
+            .problems
+            .keys()
+            .find(blocks)
+            .filter(|_| drawn.environments.iter().all(|it| it.paths.len() == 1));
         wrong.extend(always.map(|name| format!("{name} hangs in each copy, but not in all")));
     }
     wrong
@@ -161,26 +225,34 @@ fn renamed(drawn: &Repository) -> String {
 pub fn check(seeds: impl Iterator<Item = u64>) {
     let mut wrong = Vec::new();
     let mut judged = Vec::new();
+    let mut outcomes: BTreeMap<String, usize> = BTreeMap::new();
     for seed in seeds {
         let drawn = repository(seed);
         let nodes = if seed % 2 == 0 { "--example-hosts" } else { "--example-zones" };
         let folder = save(&drawn.files, str::to_owned);
-        let whole = Verdicts::of(&folder, nodes);
-        let parts = drawn.environments.iter().map(|it| render(&Path::new(&folder).join(it)));
-        let parts = Vec::from_iter(parts.map(|file| Verdicts::of(&file, nodes)));
+        let before = Verdicts::of_audit(&folder, nodes);
+        let whole = before.clone().with_upgrade(&folder, nodes);
+        let parts = drawn.environments.iter().map(|it| render(Path::new(&folder), it));
+        let parts = Vec::from_iter(
+            parts.map(|file| Verdicts::of_audit(&file, nodes).with_upgrade(&file, nodes)),
+        );
         let mut found = broken(&drawn, &whole, &parts);
 
-        let before = Verdicts::of_audit(&folder, nodes);
         let after = Verdicts::of_audit(&renamed(&drawn), nodes);
-        for name in NAMES.into_iter().filter(|name| before.problems.contains_key(*name)) {
+        for name in before.problems.keys().filter(|name| NAMES.contains(&short(name))) {
             if before.kinds(name) != after.kinds(name) {
                 found.push(format!("{name} depends on names, or on an application"));
             }
-            judged.push((seed, name, !before.unknown.contains(name)));
+            if parts.iter().all(|part| !part.unknown.contains(name)) {
+                judged.push(!before.unknown.contains(name));
+            }
         }
+        *outcomes.entry(whole.outcome).or_default() += 1;
         wrong.extend(found.iter().map(|law| format!("seed {seed}: {law}")));
     }
-    let unknown = Vec::from_iter(judged.iter().filter(|it| !it.2).map(|it| (it.0, it.1)));
-    println!("{} of {} databases get no verdict: {unknown:?}", unknown.len(), judged.len());
+    let verdicts = judged.iter().filter(|has_verdict| **has_verdict).count();
+    let share = format!("{verdicts} of {} databases get a verdict", judged.len());
+    println!("{share}. Outcomes: {outcomes:?}");
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(verdicts as f64 >= VERDICTS_MIN * judged.len() as f64, "{share}");
 }

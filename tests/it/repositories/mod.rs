@@ -4,6 +4,9 @@
 mod draw;
 #[cfg(feature = "kubernetes")]
 mod laws;
+mod namespaces;
+#[cfg(feature = "kubernetes")]
+mod tools;
 mod untidy;
 
 use std::process::Command;
@@ -19,7 +22,7 @@ const SAFE: &str = "  affinity: {podAntiAffinityType: required}\n";
 #[test]
 #[ignore = "needs Kubernetes"]
 fn the_laws_hold_in_a_few_repositories() {
-    laws::check((0..6).chain([1_416, 2_217]));
+    laws::check((0..3).chain([9, 10, 28, 70_419]));
 }
 
 #[cfg(feature = "kubernetes")]
@@ -31,7 +34,7 @@ fn the_laws_hold_in_500_repositories() {
             // Each thread has its own folder, by its name.
             let thread = std::thread::Builder::new().name(format!("repositories-{half}"));
             thread
-                .spawn_scoped(scope, move || laws::check((2_000 + half..2_500).step_by(2)))
+                .spawn_scoped(scope, move || laws::check((70_000 + half..70_500).step_by(2)))
                 .unwrap();
         }
     });
@@ -112,9 +115,9 @@ fn a_budget_that_an_environment_changes_or_lacks_is_a_doubt() {
     check(&[("a/pdb.yaml", &loose), ("b/web.yaml", &web)], "mayHang", Some("a/pdb.yaml"));
     check(&[("a/pdb.yaml", &loose), (b, &patch("PodDisruptionBudget"))], "mayHang", Some(b));
     check(&[("a/pdb.yaml", &loose), (b, &patch("Deployment"))], "mayHang", Some(b));
-    check(&[("a/pdb.yaml", &tight), (b, &patch("PodDisruptionBudget"))], "hangs", Some(b));
+    check(&[("a/pdb.yaml", &tight), (b, &patch("PodDisruptionBudget"))], "mayHang", Some(b));
     let joined = "{namespace: prod, resources: [../a, pdb.yaml]}";
-    check(&[("b/pdb.yaml", &tight), (b, joined)], "mayHang", Some("b/pdb.yaml"));
+    check(&[("b/pdb.yaml", &tight), (b, joined)], "hangs", None);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 use std::os::unix::fs::symlink;
+use std::process::Command;
 
 use serde_json::json;
 
@@ -128,4 +129,66 @@ fn advice_names_a_deployment_and_not_its_replica_set() {
     let servers = sentinels.replace("Deployment", "StatefulSet").replace("redis-sentinel", "redis");
     let answer = run("--example-hosts --verbose", &[&saved(&format!("{servers}---\n{sentinels}"))]);
     answer.says("Deployment redis-sentinel").omits("ReplicaSet");
+}
+
+#[test]
+fn a_claim_is_bound_to_the_volume_that_it_names() {
+    let volumes = "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}], containers";
+    let set =
+        deployment_of("mysql").replace("Deployment", "StatefulSet").replace("containers", volumes);
+    let claim = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, \
+                 spec: {volumeName: static, storageClassName: ''}}";
+    let on_host = "nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: \
+                   [{key: kubernetes.io/hostname, operator: In, values: [nas]}]}]}}";
+    let patched = "{resources: [set.yaml, claim.yaml, volume.yaml], \
+                   patches: [{target: {name: static}, patch: '[{path: /spec/nodeAffinity}]'}]}";
+    for (name, spec, kustomization, expected) in [
+        ("static", "", "{}", true),
+        ("static", on_host, "{}", true),
+        ("static", "claimRef: {namespace: default, name: data}", "{}", true),
+        ("static", "claimRef: {namespace: default, name: other}", "{}", false),
+        ("other", "", "{}", false),
+        ("static", "", patched, false),
+    ] {
+        let volume = format!(
+            "{{apiVersion: v1, kind: PersistentVolume, metadata: {{name: {name}}}, \
+             spec: {{{spec}}}}}"
+        );
+        let files = [
+            ("set.yaml", &*set),
+            ("claim.yaml", claim),
+            ("volume.yaml", &volume),
+            ("kustomization.yaml", kustomization),
+        ];
+        assert_eq!(is_known(&files), expected, "{volume} {kustomization}");
+    }
+}
+
+#[test]
+fn a_hibernating_cluster_has_no_pods_unless_an_environment_may_wake_it() {
+    let annotated = "{name: pg, annotations: {cnpg.io/hibernation: 'on'}}";
+    let database = DATABASE.replace('3', "1").replace("{name: pg}", annotated);
+    for input in [saved(&database), saved_folder(&[("pg.yaml", &database)])] {
+        run("audit --fail-on risk,down,unknown --example-hosts", &[&input]).exits(0);
+        run("what-if upgrade --example-hosts", &[&input]).exits(0).omits("default/pg");
+    }
+    let wakes = "{resources: [pg.yaml], commonAnnotations: {cnpg.io/hibernation: 'off'}}";
+    let files = [("pg.yaml", &*database), ("kustomization.yaml", wakes)];
+    assert_eq!(ask("what-if upgrade", &files)["outcome"], "mayHang");
+    assert!(!is_known(&files));
+}
+
+#[test]
+fn the_command_for_a_database_without_known_pods_runs() {
+    let ceph = "{apiVersion: ceph.rook.io/v1, kind: CephCluster, metadata: {name: '${STORE}'}}";
+    for text in [ceph, &DATABASE.replace('3', "{{ size }}"), &DATABASE.replace('3', "-1")] {
+        let folder = saved_folder(&[("a.yaml", text)]);
+        for question in ["what-if upgrade --example-hosts", "what-if drain 1 --example-hosts"] {
+            let screen = run(question, &[&folder]).stdout;
+            let (_, command) = screen.split_once("More:").unwrap();
+            let line = command.lines().next().unwrap();
+            let output = Command::new("sh").args(["-c", line]).output().unwrap();
+            assert!(matches!(output.status.code(), Some(0 | 1)), "{line}: {output:?}");
+        }
+    }
 }
