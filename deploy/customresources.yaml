@@ -93,6 +93,9 @@ rules:
     resources: [innodbclusters]
     verbs: [list, watch]
   # opensearch
+  - apiGroups: [opensearch.opster.io]
+    resources: [opensearchclusters]
+    verbs: [list, watch]
   - apiGroups: [opensearch.org]
     resources: [opensearchclusters]
     verbs: [list, watch]

@@ -190,6 +190,7 @@ customResource:
   kind: Elasticsearch
   plural: elasticsearches
   size: "spec.nodeSets[].count"
+  health: status.health
 verified:
   by: recorded
   release: v3.5.0

@@ -15,8 +15,8 @@ parts:
   size:
     field: "spec.nodePools[component=opensearch.org/opensearch-nodepool].replicas"
   copies:
-    basis: assumed
-    text: the cluster managers hold no shards
+    basis: design
+    text: the cluster managers only coordinate; their shards are counted separately
     source: >-
       opensearch-project/opensearch-k8s-operator, opensearch-operator/pkg/builders/cluster.go,
       "NewSTSForNodePool"
@@ -36,6 +36,7 @@ parts:
     - {key: opensearch.org/opensearch-cluster, operator: Exists}
     - {key: opensearch.org/opensearch-nodepool, operator: Exists}
     - {key: opensearch.role, operator: NotIn, values: [cluster_manager, master]}
+  holdsShards: true
   cluster: opensearch.org/opensearch-cluster
   initialPrimary: none
   restart: readyEarly
@@ -66,6 +67,7 @@ customResource:
   kind: OpenSearchCluster
   plural: opensearchclusters
   size: "spec.nodePools[].replicas"
+  health: status.health
 owners:
 - {group: opensearch.opster.io, kind: OpenSearchCluster}
 verified:
@@ -75,4 +77,4 @@ verified:
   note: >-
     Until release 2.8 the API group was opensearch.opster.io and label keys began with opster.io.
     NewSTSForNodePool sets the cluster, the node pool and opensearch.role; keys in
-    pkg/helpers/constants.go; coordinating and ingest pools carry no role and count as data.
+    pkg/helpers/constants.go. No label shows which pools have data, but the variable node.roles does.

@@ -1,4 +1,4 @@
-//! Custom resources. Only the numbers in their specs are read.
+//! Custom resources. Only the numbers in their specs, and their health, are read.
 
 use std::collections::BTreeSet;
 
@@ -9,6 +9,7 @@ use serde_json::value::RawValue;
 use super::autoscaler::{NODE_CLAIM, STATUS_KIND, STATUS_NAME, Scaling, kept_node_claim};
 use super::decode::{from_json, to_value};
 use super::gitops::GitOps;
+use super::health::kept_status;
 use super::meta::{Object, ObjectMeta, is_custom};
 use super::node_pool::{CLUSTER_API, kept_spec};
 use super::{coordinators, operators, secrets};
@@ -45,6 +46,9 @@ pub struct CustomResource {
     /// Only numbers and switches, and the names of list entries and of coordinators. The rest may
     /// contain passwords.
     pub spec: Value,
+    /// Only the fields that may be a health.
+    #[serde(skip_serializing_if = "Value::is_null")]
+    pub status: Value,
 }
 
 /// A custom resource before the fields that nobody reads are dropped.
@@ -68,16 +72,16 @@ impl From<WholeResource> for CustomResource {
         if let Some(scaling) = Scaling::of_status(&metadata, &data) {
             let [group, kind] = STATUS_KIND.map(Str::from);
             let spec = to_value(&scaling).unwrap_or_default();
-            return Self { group, kind, metadata: identity(metadata), spec };
+            return Self { group, kind, metadata: identity(metadata), spec, status: Value::Null };
         }
         if group == NODE_CLAIM[0] && kind == NODE_CLAIM[1] {
             let spec = kept_node_claim(&spec, &status);
-            return Self { group, kind, metadata: identity(metadata), spec };
+            return Self { group, kind, metadata: identity(metadata), spec, status: Value::Null };
         }
         let reading = operators::read(&group, &kind, &metadata, &mut spec, &status);
         operators::note_start(&group, &mut spec, &status);
         let spec = kept_spec(&metadata, &spec, &status).unwrap_or_else(|| numbers(spec, reading));
-        Self { group, kind, metadata: identity(metadata), spec }
+        Self { group, kind, metadata: identity(metadata), spec, status: kept_status(&status) }
     }
 }
 

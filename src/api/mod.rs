@@ -16,6 +16,7 @@ pub(crate) mod disruption;
 pub(crate) mod event;
 mod features;
 pub(crate) mod gitops;
+pub(crate) mod health;
 pub(crate) mod hold;
 pub(crate) mod kinds;
 pub(crate) mod limits;

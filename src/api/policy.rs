@@ -29,7 +29,8 @@ pub struct ClusterPlacementPolicy {
     pub status: PlacementPolicyStatus,
 }
 
-/// The rules. Missing fields have the values of the preset.
+/// The rules. Missing fields have the values of the preset. Numbers are signed, so that a negative
+/// one makes this policy invalid, and not the file that has it.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PlacementPolicySpec {
@@ -55,22 +56,22 @@ pub struct PlacementPolicySpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rule: Option<Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub replication_factor: Option<u32>,
+    pub replication_factor: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub needed: Option<u32>,
+    pub needed: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub desired_size: Option<u32>,
+    pub desired_size: Option<i64>,
     /// The levels over which to spread the members, widest first. If this is impossible, preferred
     /// levels are given up in this order.
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
     pub levels: Vec<LevelRule>,
     /// The maximum number of members in a domain. It can only lower the limit of the rule.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub max_members: Option<u32>,
+    pub max_members: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub primaries: Option<Primaries>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub scatter_width: Option<u32>,
+    pub scatter_width: Option<i64>,
     /// How long a pod waits for a better node, such as `5m`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub patience: Option<Str>,
@@ -103,10 +104,10 @@ pub struct PolicyRequirement {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rule: Option<Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub replication_factor: Option<u32>,
+    pub replication_factor: Option<i64>,
     /// Without a rule, the number of pods that the database needs.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub needed: Option<u32>,
+    pub needed: Option<i64>,
     /// `stops`, `readOnly` or `unreachable`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outage: Option<Str>,

@@ -50,7 +50,7 @@ pub(crate) fn run(args: &AssumptionsArgs) -> anyhow::Result<ExitCode> {
     match args.output {
         Format::Json => print_json(&json!({"schema": SCHEMA, "groups": groups}))?,
         Format::Yaml => print_yaml(&json!({"schema": SCHEMA, "groups": groups}))?,
-        Format::Text => print(&assumptions_text(&groups, &invocation, &screen()))?,
+        Format::Text => print(&assumptions_text(&report, &groups, &invocation, &screen()))?,
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -126,7 +126,7 @@ impl Cluster {
         let has_budgets = has("poddisruptionbudgets.policy");
         let has_volumes = has("persistentvolumeclaims") && has("persistentvolumes");
         let notes =
-            Notes { warnings: Vec::from_iter(warnings::of_rights(&forbidden)), ..Notes::default() };
+            Notes { warnings: warnings::of_lists(&objects, &forbidden), ..Notes::default() };
         Self {
             objects,
             has_budgets,

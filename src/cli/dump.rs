@@ -30,7 +30,13 @@ pub(crate) fn run(args: &DumpArgs) -> anyhow::Result<ExitCode> {
         true => cluster.objects.dump.as_ref().and_then(|dump| dump.time),
         false => cluster.objects.read_at,
     };
-    let info = DumpInfo { forbidden: cluster.forbidden.clone(), time };
+    let gaps = &cluster.objects.gaps;
+    let info = DumpInfo {
+        forbidden: cluster.forbidden.clone(),
+        unlisted: gaps.unlisted.clone(),
+        has_crds: gaps.has_crds,
+        time,
+    };
     match write(&cluster, &info, &mut BufWriter::new(io::stdout().lock())) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.into()),
         _ => Ok(ExitCode::SUCCESS),

@@ -12,12 +12,15 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use super::candidate::MemberCandidate;
-use super::definition::{Defaults, Definition, InitialPrimary, ResourceKind, Source};
+use super::definition::{Defaults, Definition, InitialPrimary, Source};
+use super::engines::Software;
 use super::guess::{self, Guess};
 use super::membership::{GroupKey, Membership, Primary};
 use super::need::Need;
+use super::packaging::Packaging;
 use super::policy::{CheckPolicy, MEMBERS_MAX, Policy, PolicyError};
 use super::preset::{DeclaringResource, OwnerKind, Preset, PresetError};
+use super::resource_kind::ResourceKind;
 use super::roles::Roles;
 use super::rule::Rule;
 use crate::api::operators::listed_kinds;
@@ -49,6 +52,8 @@ pub struct Catalogue {
     /// The custom resources that declare databases, each with the index of a definition of its
     /// preset.
     declaring: Vec<(DeclaringResource, usize)>,
+    /// By the name of a preset, the index of its definition for the pods that hold shards.
+    shard_holders: FxHashMap<Str, usize>,
     unknown: Arc<Definition>,
     /// The valid policies that have a selector. The first one that matches a pod applies.
     /// Namespaced policies come before cluster-wide ones, and each kind is sorted by age (oldest
@@ -114,6 +119,7 @@ impl Default for Catalogue {
             kinds: FxHashMap::default(),
             read: Vec::new(),
             declaring: Vec::new(),
+            shard_holders: FxHashMap::default(),
             unknown: Arc::new(Definition::unknown()),
             policies: Vec::new(),
             overlaid: RefCell::default(),
@@ -129,11 +135,15 @@ impl Catalogue {
         for preset in presets {
             let first = catalogue.definitions.len();
             let definitions = preset.definitions()?;
-            let operator = preset.packaging().operator;
+            let Packaging { operator, health, .. } = preset.packaging();
+            catalogue.read.extend(health.map(|it| it.resource));
             catalogue.read.extend(listed_kinds(&operator).map(|[group, kind, plural]| {
                 ResourceKind { group: group.into(), kind: kind.into(), plural: plural.into() }
             }));
             catalogue.declaring.extend(preset.custom_resource.clone().map(|it| (it, first)));
+            if let Some(index) = preset.parts.iter().position(|part| part.holds_shards) {
+                catalogue.shard_holders.insert(preset.name.clone(), first + index);
+            }
             if definitions.len() > 1 {
                 catalogue.several.push(preset.name.clone());
             }
@@ -207,32 +217,57 @@ impl Catalogue {
 
     /// Returns the groups of a pod. Most pods are in one group or in none.
     pub fn memberships(&self, candidate: MemberCandidate<'_>) -> Vec<Membership> {
-        // Backup and setup Jobs have the labels of their database, but are not members. A Job that
-        // mounts the claim of a new member is placed as that member: see `View::memberships`.
-        if candidate.owner().is_some_and(|owner| &*owner.kind == "Job") {
+        if is_of_job(candidate) {
             return Vec::new();
         }
-        let policy = self.policies.iter().position(|policy| {
-            policy.covers(candidate.namespace, candidate.namespace_labels)
-                && policy.selector.matches(candidate.labels)
-        });
+        let policy = self.policy_for(candidate);
         let found = self.with_needs(candidate, policy, self.packaged(candidate, policy));
         if self.roles.is_empty() { found } else { self.with_answers(candidate, found) }
+    }
+
+    /// Whether a policy replaces the rules of presets and engines.
+    pub(crate) fn has_stated_rules(&self) -> bool {
+        self.policies.iter().any(|policy| policy.states_rules())
+    }
+
+    /// The groups that a pod would have without its policy. Empty unless that states their rules.
+    pub(crate) fn overruled_memberships(&self, candidate: MemberCandidate<'_>) -> Vec<Membership> {
+        let policy = self.policy_for(candidate).map(|policy| &self.policies[policy]);
+        if is_of_job(candidate) || !policy.is_some_and(|policy| policy.states_rules()) {
+            return Vec::new();
+        }
+        self.with_needs(candidate, None, self.packaged(candidate, None))
+    }
+
+    /// The index of the policy that applies to a pod.
+    fn policy_for(&self, candidate: MemberCandidate<'_>) -> Option<usize> {
+        self.policies.iter().position(|policy| {
+            policy.covers(candidate.namespace, candidate.namespace_labels)
+                && policy.selector.matches(candidate.labels)
+        })
     }
 
     /// Returns the groups of a pod from the preset that fits it, or else from a guess. The
     /// requirements of engines are not applied yet. `policy` is the index of the pod's policy.
     fn packaged(&self, candidate: MemberCandidate<'_>, policy: Option<usize>) -> Vec<Membership> {
-        let MatchedDefinitions { places, labels } = self.find(candidate);
-        let Some(first) = places.first() else {
+        let MatchedDefinitions { mut places, labels } = self.find(candidate);
+        let Some(&first) = places.first() else {
             return self.unknown(candidate, policy);
         };
         let candidate =
             MemberCandidate { labels: labels.as_ref().unwrap_or(candidate.labels), ..candidate };
-        let preset = match &self.definitions[*first].source {
+        let preset = match &self.definitions[first].source {
             Source::Preset(name) => name.clone(),
             _ => Str::default(),
         };
+        if let Some(holders) = self.shard_holders.get(&preset)
+            && let Some(holds_shards) = candidate.software.and_then(Software::holds_shards)
+        {
+            let forks = self.definitions.len() / 2;
+            let holders = if first < forks { *holders } else { forks + holders };
+            places.retain(|place| *place != holders);
+            places.extend(holds_shards.then_some(holders));
+        }
         let several = self.several.contains(&preset);
         let definitions = places.iter().map(|place| match policy {
             Some(policy) => self.overlaid(policy, Some(*place)),
@@ -462,6 +497,12 @@ impl Catalogue {
         });
         made.clone()
     }
+}
+
+/// Backup and setup Jobs have the labels of their database, but are not members. A Job that mounts
+/// the claim of a new member is placed as that member: see `View::memberships`.
+fn is_of_job(candidate: MemberCandidate<'_>) -> bool {
+    candidate.owner().is_some_and(|owner| &*owner.kind == "Job")
 }
 
 fn is_of_stateful_set(candidate: MemberCandidate<'_>) -> bool {

@@ -1,6 +1,5 @@
 //! The definition of a group: which pods belong to it, its quorum rule, and how to place it.
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,9 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::packaging::Packaging;
 use super::remedy::PresetRemedy;
+use super::resource_kind::ResourceKind;
 use super::rule::Rule;
 use super::terms::Terms;
-use crate::api::{CustomResource, LevelRule, Preemption, Primaries, RepairPolicy};
+use crate::api::{LevelRule, Preemption, Primaries, RepairPolicy};
 use crate::model::{Operator, Requirement, Selector, Str};
 
 /// One kind of group, from a preset, a policy or the owners of pods.
@@ -238,50 +238,6 @@ pub struct CopiesFrom {
     /// The field with the node label by which the database keeps copies apart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub apart_by: Option<Str>,
-}
-
-/// A kind of custom resource, with the plural name that API paths and RBAC rules use.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
-pub struct ResourceKind {
-    /// The API group. It is empty for core kinds such as ConfigMap, and for a fork of an operator.
-    /// If it is empty, objects of any API group match.
-    pub group: Str,
-    pub kind: Str,
-    pub plural: Str,
-}
-
-impl ResourceKind {
-    /// Returns the kinds of objects that show which nodes an autoscaler adds, removes and replaces.
-    pub(crate) fn of_autoscalers() -> [Self; 4] {
-        let [deployments, pools] = crate::api::node_pool::KINDS;
-        let claims = crate::api::autoscaler::NODE_CLAIM;
-        [deployments, pools, claims, ["", "ConfigMap", "configmaps"]].map(
-            |[group, kind, plural]| Self {
-                group: group.into(),
-                kind: kind.into(),
-                plural: plural.into(),
-            },
-        )
-    }
-
-    /// Whether this kind is ConfigMap. The only ConfigMap that Quorate reads is the status of
-    /// Cluster Autoscaler.
-    pub(crate) fn is_status_of_autoscaler(&self) -> bool {
-        self.group.is_empty() && self.kind == "ConfigMap"
-    }
-
-    /// Whether an object is of this kind.
-    pub fn is_of(&self, object: &CustomResource) -> bool {
-        (self.group.is_empty() || self.group == object.group) && self.kind == object.kind
-    }
-}
-
-impl fmt::Display for ResourceKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let dot = if self.group.is_empty() { "" } else { "." };
-        write!(f, "{}{dot}{}", self.plural, self.group)
-    }
 }
 
 /// The preset or policy that a group's definition comes from.

@@ -45,6 +45,11 @@ pub enum Primary {
 }
 
 impl GroupKey {
+    /// The name of the group among the requirements of a policy.
+    pub(crate) fn requirement(&self) -> String {
+        if self.part.is_empty() { "members".to_owned() } else { self.part.replace('/', "-") }
+    }
+
     /// Returns the name of the group's database as `NAMESPACE/NAME`. A database can have several
     /// groups.
     pub fn database(&self) -> String {

@@ -30,6 +30,7 @@ mod policy;
 mod preset;
 mod presets;
 mod remedy;
+mod resource_kind;
 mod restart;
 mod roles;
 mod rule;
@@ -43,8 +44,8 @@ pub use catalogue::Catalogue;
 pub(crate) use catalogue::ordinal;
 pub(crate) use claims::{ClaimSet, Claimed, ClaimedMember, without_numbers};
 pub(crate) use definition::{
-    CopiesFrom, CopyUnit, Definition, InitialPrimary, PATIENCE_DEFAULT, ResourceKind, Role,
-    SizeField, Source, Synchronous,
+    CopiesFrom, CopyUnit, Definition, InitialPrimary, PATIENCE_DEFAULT, Role, SizeField, Source,
+    Synchronous,
 };
 pub(crate) use election::Election;
 pub(crate) use engines::{Address, Check, ENGINES, Engine, InContainer, SENTINELS, Software};
@@ -63,6 +64,7 @@ pub(crate) use remedy::{
     HostSwitch, Inherited, MemberSelector, OwnedBudget, PLACEHOLDERS, PREFERRED, PresetRemedy,
     REQUIRED, RemedyObject, ReplaceAction, Replacement, Setting,
 };
+pub(crate) use resource_kind::ResourceKind;
 pub(crate) use restart::Restart;
 pub(crate) use roles::{
     Client, Control, ETCD, ETCDCTL, IS_NOT_PAUSED, PATRONI, PATRONI_SHELL, Question, REDIS_CLUSTER,

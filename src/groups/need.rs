@@ -14,6 +14,8 @@ pub(crate) struct Need {
     /// Whether this requirement replaces the group that a preset has found for the pod, instead of
     /// adding another group.
     pub is_main: bool,
+    /// Whether a policy states anew the rule of a preset's group, which keeps its roles and size.
+    pub is_restated: bool,
     pub rule: Rule,
     pub is_guess: bool,
     pub why: &'static str,
@@ -34,6 +36,7 @@ impl Need {
         Self {
             name: name.into(),
             is_main: true,
+            is_restated: false,
             rule,
             is_guess: false,
             why,
@@ -119,17 +122,23 @@ impl Need {
         if self.is_main {
             return own;
         }
-        Definition {
+        let named = Definition {
             part: self.name.clone(),
-            role: None,
-            initial_primary: InitialPrimary::None,
-            voters: None,
             switched_rules: Vec::new(),
             synchronous: None,
             copies_from: None,
+            ..own
+        };
+        if self.is_restated {
+            return named;
+        }
+        Definition {
+            role: None,
+            initial_primary: InitialPrimary::None,
+            voters: None,
             desired_size: None,
             size_from: None,
-            ..own
+            ..named
         }
     }
 }

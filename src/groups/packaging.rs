@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::resource_kind::ResourceKind;
 use crate::model::Str;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -10,6 +11,14 @@ pub(crate) struct Packaging {
     /// Whose custom resources declare the databases, by its name in `api::operators`.
     pub operator: Str,
     pub variants: Vec<Variant>,
+    pub health: Option<HealthField>,
+}
+
+/// Where the custom resource with the name of a database has its health.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct HealthField {
+    pub resource: ResourceKind,
+    pub path: Str,
 }
 
 /// How an engine is set up. Without a preset, the image or the settings of a pod have to show that.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use super::definition::ResourceKind;
+use super::resource_kind::ResourceKind;
 use crate::api::autoscaler::STATUS_NAME;
 use crate::model::Str;
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde::de::{IntoDeserializer, value};
 
-use self::requirements::Stated;
+pub(super) use self::requirements::Stated;
 use super::definition::{Definition, InitialPrimary, Role, Source};
 use super::rule::{Rule, RuleError, RuleName};
 use super::terms::Terms;
@@ -130,6 +130,11 @@ impl Policy {
         self.rule.is_some()
     }
 
+    /// Whether the policy replaces what presets and engines say that a database needs.
+    pub(crate) fn states_rules(&self) -> bool {
+        self.has_rule() || !self.requirements.is_empty()
+    }
+
     pub(crate) fn preemption(&self) -> Option<Preemption> {
         self.spec.preemption
     }
@@ -159,6 +164,7 @@ impl Policy {
     pub(crate) fn over(&self, base: &Definition) -> Definition {
         let spec = &self.spec;
         let or = |own: &Option<Str>, base: &Option<Str>| own.clone().or_else(|| base.clone());
+        let number = |checked: Option<i64>| checked.and_then(|it| u32::try_from(it).ok());
         let levels = if spec.levels.is_empty() { &base.levels } else { &spec.levels };
         Definition {
             source: self.source.clone(),
@@ -187,11 +193,11 @@ impl Policy {
                 Some(_) => "set by the policy".into(),
                 None => base.why.clone(),
             },
-            desired_size: spec.desired_size.or(base.desired_size),
+            desired_size: number(spec.desired_size).or(base.desired_size),
             levels: levels.clone(),
-            max_members: spec.max_members.or(base.max_members),
+            max_members: number(spec.max_members).or(base.max_members),
             primaries: spec.primaries.unwrap_or(base.primaries),
-            scatter_width: spec.scatter_width.or(base.scatter_width),
+            scatter_width: number(spec.scatter_width).or(base.scatter_width),
             patience: self.patience.unwrap_or(base.patience),
             patience_is_set: self.patience.is_some() || base.patience_is_set,
             repair: spec.repair.unwrap_or(base.repair),
@@ -223,7 +229,20 @@ fn rule(spec: &PlacementPolicySpec) -> Result<Option<Rule>, PolicyError> {
             })?
         }
     };
-    Ok(Some(Rule::from_parts(known, spec.replication_factor, spec.needed)?))
+    let factor = count("replicationFactor", spec.replication_factor, &invalid)?;
+    let needed = count("needed", spec.needed, &invalid)?;
+    Ok(Some(Rule::from_parts(known, factor, needed)?))
+}
+
+fn count(
+    field: &str,
+    number: Option<i64>,
+    wrong: &dyn Fn(&str, String, &str) -> PolicyError,
+) -> Result<Option<u32>, PolicyError> {
+    let Some(number) = number else { return Ok(None) };
+    u32::try_from(number)
+        .map(Some)
+        .map_err(|_| wrong(field, number.to_string(), "a number of copies"))
 }
 
 fn role(spec: &PlacementPolicySpec) -> Result<Option<Role>, PolicyError> {
@@ -274,7 +293,7 @@ fn check_numbers(spec: &PlacementPolicySpec) -> Result<(), PolicyError> {
         ("scatterWidth", spec.scatter_width),
     ];
     for (field, number) in numbers {
-        if let Some(number) = number.filter(|number| !(1..=MEMBERS_MAX).contains(number)) {
+        if let Some(number) = number.filter(|number| !(1..=MEMBERS_MAX.into()).contains(number)) {
             let expected = format!("a number from 1 to {MEMBERS_MAX}");
             return Err(invalid(field, number.to_string(), &expected));
         }

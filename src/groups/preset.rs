@@ -6,17 +6,19 @@ use serde::{Deserialize, Serialize};
 
 use super::copies::Copies;
 use super::definition::{
-    CopiesFrom, CopyUnit, Definition, InitialPrimary, PATIENCE_DEFAULT, ResourceKind, Role,
-    SizeField, Source, Synchronous,
+    CopiesFrom, CopyUnit, Definition, InitialPrimary, PATIENCE_DEFAULT, Role, SizeField, Source,
+    Synchronous,
 };
 use super::election::{Election, SwitchedElection};
 use super::engines::Engine;
 use super::evidence::{Verification, VerifiedBy};
-use super::packaging::{Packaging, Variant};
+use super::packaging::{HealthField, Packaging, Variant};
 use super::remedy::PresetRemedy;
+use super::resource_kind::ResourceKind;
 use super::restart::Restart;
 use super::rule::{Rule, RuleError, RuleName};
 use super::terms::Terms;
+use crate::api::health::IllHealth;
 use crate::api::meta::is_false;
 use crate::api::{self, Preemption, Primaries};
 use crate::model::{LabelSelector, SelectorError, Str, yaml_problem_in};
@@ -58,6 +60,10 @@ pub struct PresetPart {
     /// Selects the claims of the members, if their labels differ from those of the pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub claims: Option<LabelSelector>,
+    /// Whether the variable `node.roles` of a pod, if it has one, decides in place of `match`: the
+    /// part then has those pods of the preset that hold shards.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub holds_shards: bool,
     /// The pods that mount the claim of a new member before the member does, such as the Jobs that
     /// initialise or restore it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -209,6 +215,9 @@ pub struct DeclaringResource {
     /// The path of the number of members.
     #[serde(default)]
     pub size: Option<Str>,
+    /// The path of the field that says `green`, `yellow` or `red`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub health: Option<Str>,
 }
 
 /// A kind of objects that own pods.
@@ -231,6 +240,11 @@ impl DeclaringResource {
         let group = self.group.clone();
         let kind = self.kind.clone();
         self.plural.clone().map(|plural| ResourceKind { group, kind, plural })
+    }
+
+    fn health_field(&self) -> Option<HealthField> {
+        let path = self.health.clone().filter(|path| IllHealth::is_path(path))?;
+        Some(HealthField { resource: self.of_kind()?, path })
     }
 }
 
@@ -257,6 +271,13 @@ impl Preset {
         if preset.verified.release.is_none() && preset.verified.by != VerifiedBy::Guess {
             let expected = "a released version, or by: guess";
             return Err(preset.invalid("verified.release".to_owned(), "".into(), expected));
+        }
+        if let Some(resource) = &preset.custom_resource
+            && let Some(path) = &resource.health
+            && resource.health_field().is_none()
+        {
+            let expected = "a path such as status.health, and a plural beside it";
+            return Err(preset.invalid("customResource.health".to_owned(), path.clone(), expected));
         }
         Ok(preset)
     }
@@ -371,6 +392,7 @@ impl Preset {
         Packaging {
             operator: operator.map_or_else(|| self.name.clone(), Str::from),
             variants: self.variants.clone().unwrap_or_default(),
+            health: resource.and_then(DeclaringResource::health_field),
         }
     }
 

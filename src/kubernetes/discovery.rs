@@ -25,17 +25,25 @@ pub(super) struct Served {
     pub(super) fields: Option<&'static str>,
 }
 
+#[derive(Debug, Default)]
+pub(super) struct Discovered {
+    pub(super) served: Vec<Served>,
+    /// The kinds of the API groups that do not say what they serve.
+    pub(super) failed: Vec<ResourceKind>,
+}
+
 /// Finds the installed ones of these kinds. If none is installed, this takes one request.
 pub(super) async fn find(
     client: &Client,
     kinds: &BTreeSet<ResourceKind>,
-) -> Result<Vec<Served>, kube::Error> {
+) -> Result<Discovered, kube::Error> {
     let status = kinds.iter().filter(|kind| kind.is_status_of_autoscaler()).map(|kind| Served {
         kind: kind.clone(),
         path: format!("/api/v1/namespaces/{STATUS_NAMESPACE}/configmaps").into(),
         fields: Some("metadata.name=cluster-autoscaler-status"),
     });
     let mut found: Vec<Served> = status.collect();
+    let mut failed = Vec::new();
     for group in groups(client).await? {
         let mut missing: Vec<_> =
             kinds.iter().filter(|kind| group["name"] == *kind.group).collect();
@@ -43,7 +51,10 @@ pub(super) async fn find(
             if missing.is_empty() {
                 break;
             }
-            let served = resources(client, version).await?;
+            let Ok(served) = resources(client, version).await else {
+                failed.extend(missing.into_iter().cloned());
+                break;
+            };
             let is_served =
                 |kind: &ResourceKind| served.iter().any(|one| one["name"] == *kind.plural);
             found.extend(missing.extract_if(.., |kind| is_served(kind)).map(|kind| Served {
@@ -53,7 +64,7 @@ pub(super) async fn find(
             }));
         }
     }
-    Ok(found)
+    Ok(Discovered { served: found, failed })
 }
 
 /// The path of the object that a change is about; none if the API server does not have its kind.

@@ -67,7 +67,7 @@ impl GroupStanding<'_> {
 
 impl Gap {
     /// Whether this missing fact could stop a database that seems to have enough members left.
-    fn bears_on(&self, Cause { levels, .. }: Cause<'_>, loses_members: bool) -> bool {
+    fn bears_on(&self, Cause { levels, hosts }: Cause<'_>, loses_members: bool) -> bool {
         match self {
             // These members count as lost already, so the real outcome cannot be worse.
             Self::Nodes(_) | Self::NewMembers(_) => false,
@@ -82,7 +82,11 @@ impl Gap {
             Self::Provisioner(_) => !levels.is_empty(),
             Self::Zone(_) => levels.iter().any(|level| *level != HOST),
             Self::Label { key, .. } => levels.iter().any(|it| key == it || *it == DECLARED),
+            // A drain has a list of its own for this.
+            Self::Health(_) => loses_members && hosts.is_some(),
             Self::CustomResource { .. }
+            | Self::Unlisted(_)
+            | Self::WeakPolicy
             | Self::Unparsed
             | Self::Forbidden(_)
             | Self::Copies(_)

@@ -7,13 +7,14 @@ use std::collections::BTreeSet;
 
 use super::{FailureDomains, GroupStanding, Promoters};
 use crate::groups::GroupKey;
-use crate::snapshot::{AbsentMembers, View};
+use crate::snapshot::{AbsentMembers, Overruled, View};
 
 /// Which members count. The default is for decisions: the scheduler, the guard and repair.
 #[derive(Debug, Default)]
 pub(crate) struct Census {
     pub(super) purpose: Purpose,
     pub(super) absent: AbsentMembers,
+    pub(super) overruled: Overruled,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,7 +32,11 @@ pub(crate) enum Purpose {
 
 impl Census {
     pub(crate) fn of_report(view: &View<'_>, namespace: Option<&str>) -> Self {
-        Self { purpose: Purpose::Report, absent: AbsentMembers::of(view.snapshot(), namespace) }
+        Self {
+            purpose: Purpose::Report,
+            absent: AbsentMembers::of(view.snapshot(), namespace),
+            overruled: Overruled::of(view.snapshot(), namespace),
+        }
     }
 
     pub(crate) fn of(purpose: Purpose) -> Self {

@@ -7,6 +7,8 @@ use super::domains::{LevelDomains, ZONE};
 use super::health::Health;
 use super::promoters::REPLACED_AFTER;
 use crate::api::decode::Overlaid;
+use crate::api::health::IllHealth;
+use crate::api::operators::{ceph, listed_kinds};
 use crate::api::{Mode, OwnerReference};
 use crate::groups::{Definition, GroupKey, Origin, Primary, ResourceKind};
 use crate::model::{Place, PodKey, Str, all_of};
@@ -80,6 +82,12 @@ pub(crate) enum Gap {
     Shortfall(Str),
     /// A file with custom resources of its operator does not parse, and the input lacks its own.
     Unparsed,
+    /// The API server has failed to list these kinds of custom resources.
+    Unlisted(BTreeSet<Str>),
+    /// The custom resource reports this health, although enough members may be ready.
+    Health(IllHealth),
+    /// A policy does not ask for the majority that the engine needs.
+    WeakPolicy,
 }
 
 impl Gap {
@@ -129,7 +137,14 @@ impl Gap {
         }
         let is_unparsed = view.snapshot().has_unparsed_resource(key, group);
         let owner = missing_owner(view, key, group, definition);
-        gaps.extend(owner.or(is_unparsed.then_some(Self::Unparsed)));
+        let owner = owner.or(is_unparsed.then_some(Self::Unparsed));
+        let unlisted = unlisted_kinds(view, group, definition);
+        // The failed list explains why the owner is missing.
+        let is_explained = |gap: &Self| {
+            unlisted.is_some() && matches!(gap, Self::CustomResource { sets_rule: false, .. })
+        };
+        gaps.extend(owner.filter(|gap| !is_explained(gap)));
+        gaps.extend(unlisted);
         gaps.extend(forbidden_kinds(view, group, definition));
         if group.voters().any(|member| has_single_remote_copy(view, &member.pod)) {
             gaps.push(Self::DataLocation);
@@ -210,6 +225,11 @@ impl fmt::Display for Gap {
                 write!(f, "the zone of {} is a fault domain in any zone", names(nodes))
             }
             Self::Forbidden(kinds) => write!(f, "you may not list {}", names(kinds)),
+            Self::Unlisted(kinds) => write!(f, "the API server failed to list {}", names(kinds)),
+            Self::Health(health) => f.write_str(health.meaning()),
+            Self::WeakPolicy => {
+                f.write_str("its policy does not ask for the majority that it needs")
+            }
             Self::CustomResource { resource, .. } => {
                 write!(f, "the custom resource that owns the pods ({resource}) was not found")
             }
@@ -361,12 +381,34 @@ fn forbidden_kinds(view: &View<'_>, group: &Group, definition: &Definition) -> O
         DEFINING_KINDS.contains(&kind)
             || (STORAGE_KINDS.contains(&kind)
                 && group.voters().any(|member| member.pod.has_claims()))
-            || (group.is_of_pools() && kind.ends_with(".ceph.rook.io"))
-            || definition.size_from.iter().any(|field| field.resource.to_string() == kind)
+            || reads(group, definition, kind)
     };
     let kinds: BTreeSet<Str> =
         view.snapshot().forbidden.iter().filter(|kind| matters(kind)).cloned().collect();
     (!kinds.is_empty()).then_some(Gap::Forbidden(kinds))
+}
+
+fn unlisted_kinds(view: &View<'_>, group: &Group, definition: &Definition) -> Option<Gap> {
+    let kinds = view.snapshot().gaps.unlisted.iter().filter(|kind| reads(group, definition, kind));
+    let kinds: BTreeSet<Str> = kinds.cloned().collect();
+    (!kinds.is_empty()).then_some(Gap::Unlisted(kinds))
+}
+
+/// Whether the verdict on a group rests on a kind of custom resource, such as
+/// `kafkas.kafka.strimzi.io`.
+fn reads(group: &Group, definition: &Definition, kind: &str) -> bool {
+    let Some(packaging) = &definition.packaging else { return false };
+    let size = definition.size_from.iter().map(|it| &it.resource);
+    let copies = definition.copies_from.iter().map(|it| &it.resource);
+    let health = packaging.health.iter().map(|it| &it.resource);
+    if size.chain(copies).chain(health).any(|resource| resource.to_string() == kind) {
+        return true;
+    }
+    if packaging.operator == ceph::PRESET {
+        return group.is_of_pools() && kind.ends_with(".ceph.rook.io");
+    }
+    let mut others = listed_kinds(&packaging.operator);
+    others.any(|[api, _, plural]| kind.split_once('.') == Some((plural, api)))
 }
 
 /// Longhorn attaches a volume over the network, unless its node affinity says otherwise.

@@ -11,6 +11,7 @@ use serde::Serialize;
 use super::map::{Database, Map};
 use super::stops::Findings;
 use super::{ClusterStanding, DownReason, FailureDomains, Gap, GroupStanding, Rating, Serves};
+use crate::api::health::IllHealth;
 use crate::groups::Outage;
 use crate::model::Str;
 use crate::snapshot::View;
@@ -190,6 +191,7 @@ impl DatabaseHealth {
         });
         Self {
             serves: match group.serves() {
+                Serves::Yes if group.gaps.contains(&Gap::Health(IllHealth::Red)) => None,
                 Serves::Yes => Some(true),
                 Serves::No(_) => Some(false),
                 Serves::Unknown(_) => None,

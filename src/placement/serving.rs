@@ -112,7 +112,10 @@ impl GroupStanding<'_> {
 
         // A custom resource can make the rule stricter, with synchronous replicas or a consensus
         // mode. Without it, Quorate assumes that a majority is enough.
-        let sets_rule = |gap: &&Gap| matches!(gap, Gap::CustomResource { sets_rule: true, .. });
+        // A weak policy hides that a majority is needed.
+        let sets_rule = |gap: &&Gap| {
+            matches!(gap, Gap::CustomResource { sets_rule: true, .. } | Gap::WeakPolicy)
+        };
         match self.gaps.iter().find(sets_rule) {
             Some(gap) if working <= size / 2 => Serves::Unknown(gap.clone()),
             _ => Serves::Yes,
@@ -125,6 +128,11 @@ impl GroupStanding<'_> {
             Serves::Yes if self.gaps.contains(&Gap::NoPrimary) => Serves::Unknown(Gap::NoPrimary),
             answer => answer,
         }
+    }
+
+    /// What the database says against its own health. Only reports know it.
+    pub(crate) fn ill_health(&self) -> Option<&Gap> {
+        self.gaps.iter().find(|gap| matches!(gap, Gap::Health(_)))
     }
 
     /// Whether so many voters or racks are missing or down that the group has no quorum, also

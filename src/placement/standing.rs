@@ -27,9 +27,10 @@ use super::risk::GroupHosts;
 use super::stops::Stops;
 use super::units::Units;
 use crate::api::Mode;
+use crate::api::health::IllHealth;
 use crate::groups::{Definition, GroupKey, Rule};
 use crate::model::{Str, Taint};
-use crate::snapshot::{Domain, Group, Member, NodeSet, PodInfo, SizeSource, View};
+use crate::snapshot::{Consensus, Domain, Group, Member, NodeSet, PodInfo, SizeSource, View};
 
 /// The spread and health of one group, and the failure domains whose loss would stop it.
 #[derive(Clone, Debug)]
@@ -64,6 +65,8 @@ pub(crate) struct GroupStanding<'a> {
     pub(crate) established: Option<Box<GroupStanding<'a>>>,
     /// The operator that promotes its replicas, if the input shows it. Only reports know it.
     pub(crate) operator: Option<Promoter>,
+    /// The majorities that its policy does not ask for. Only reports know them.
+    pub(crate) overruled: Vec<Arc<Consensus>>,
     /// Whether the cluster has a single node.
     pub(super) has_only_host: bool,
 }
@@ -124,7 +127,31 @@ impl<'a> GroupStanding<'a> {
             standing.gaps.extend(gaps);
             standing.add_open_doubt(domains);
         }
+        if census.purpose == Purpose::Report {
+            standing.add_contradictions(view, census);
+        }
         Some(standing)
+    }
+
+    /// The standing of a majority that no group has, because a policy has replaced it.
+    pub(crate) fn of_consensus(
+        view: &View<'a>,
+        domains: &FailureDomains,
+        Consensus { key, group }: &'a Consensus,
+    ) -> Option<Self> {
+        let definition = group.definition()?.clone();
+        Some(Self::of_group(view, domains, key, Cow::Borrowed(group), definition, State::Now))
+    }
+
+    /// Notes what the database and its engine say against the verdict. No decision depends on it.
+    fn add_contradictions(&mut self, view: &View<'_>, census: &Census) {
+        let health = view.snapshot().groups().ill_health(&self.key, &self.definition);
+        // A single node has no place for a second copy, so it is yellow for ever.
+        let health = health.filter(|health| *health != IllHealth::Yellow || self.size > 1);
+        self.gaps.extend(health.map(Gap::Health));
+
+        self.overruled = census.overruled.by(&self.key).to_vec();
+        self.gaps.extend((!self.overruled.is_empty()).then_some(Gap::WeakPolicy));
     }
 
     /// Reports a doubt about the group's rule as an unknown, but only if it decides whether the
@@ -219,6 +246,7 @@ impl<'a> GroupStanding<'a> {
             dependencies: Vec::new(),
             established: None,
             operator: None,
+            overruled: Vec::new(),
             has_only_host: view.nodes().present().len() == 1,
             eligible,
             definition,

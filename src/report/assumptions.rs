@@ -2,18 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 use super::caveats::ASK;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
-use crate::analysis::audit::GroupReport;
+use crate::analysis::audit::{AuditReport, GroupReport};
 use crate::analysis::words::Names;
 use crate::groups::{Fact, Origin};
-use crate::steps::printable;
+use crate::steps::{Command, printable};
 
 /// The requirements of one database with their facts, the checks, and a policy that says the same.
 pub(crate) fn assumptions_text(
+    report: &AuditReport,
     groups: &[&GroupReport],
     invocation: &Invocation,
     screen: &Screen,
@@ -51,7 +53,8 @@ pub(crate) fn assumptions_text(
     if groups.iter().any(|group| group.basis.is_answered) {
         return text.trim_end().to_owned() + "\n";
     }
-    if let Some(policy) = policy(groups).and_then(|one| serde_saphyr::to_string(&one).ok()) {
+    if let Some(policy) = policy(report, groups).and_then(|it| serde_saphyr::to_string(&it).ok()) {
+        text += &preparations(report, groups, invocation, screen);
         let purpose = match groups.iter().any(|group| group.basis.needs_roles) {
             true => "A policy cannot confirm roles. To tell the scheduler about other pairs",
             false => "To correct an assumption",
@@ -60,6 +63,42 @@ pub(crate) fn assumptions_text(
         text.extend(policy.lines().map(|line| format!("  {}\n", printable(line))));
     }
     text
+}
+
+/// What has to happen before the policy can be applied, and has an effect.
+fn preparations(
+    report: &AuditReport,
+    groups: &[&GroupReport],
+    invocation: &Invocation,
+    screen: &Screen,
+) -> String {
+    let mut text = String::new();
+    let install = match report.has_crds {
+        Some(true) => None,
+        Some(false) => Some("The cluster lacks the CRDs for policies. Install them first:"),
+        None => Some("If the cluster lacks the CRDs for policies, install them first:"),
+    };
+    if let Some(install) = install {
+        let apply = Command::quorate("crds").pipe(Command::kubectl("apply -f -"));
+        text += &format!("{}  {}\n\n", screen.wrap("", install), invocation.line(&apply));
+    }
+    if let Some(name) = groups.first().and_then(|first| shared_policy(report, first)) {
+        let narrow = format!("Take this database out of the selector of the older policy {name}.");
+        text += &(screen.wrap("", &narrow) + "\n");
+    }
+    text
+}
+
+/// The PlacementPolicy of a group, if other databases follow it too.
+fn shared_policy<'a>(report: &AuditReport, group: &'a GroupReport) -> Option<&'a str> {
+    let name = group.basis.own_policy.as_deref()?;
+    let mut others = report.groups.iter();
+    let shares = |other: &GroupReport| {
+        other.namespace == group.namespace
+            && other.cluster != group.cluster
+            && other.basis.own_policy == group.basis.own_policy
+    };
+    others.any(shares).then_some(name)
 }
 
 fn sentence(fact: &Fact) -> String {
@@ -73,23 +112,31 @@ fn sentence(fact: &Fact) -> String {
 }
 
 /// None if no label selects all pods of the database.
-fn policy(groups: &[&GroupReport]) -> Option<Value> {
+fn policy(report: &AuditReport, groups: &[&GroupReport]) -> Option<Value> {
     let first = groups.first()?;
     let mut labels = first.basis.labels.clone();
     labels.retain(|key, value| groups.iter().all(|one| one.basis.labels.get(key) == Some(value)));
 
+    let own = groups.iter().map(|one| &one.basis.requirement);
+    let all = own.chain(groups.iter().flat_map(|one| &one.basis.other_requirements));
     let mut spec = json!({
         "selector": {"matchLabels": labels},
-        "requirements": groups.iter().map(|one| &one.basis.requirement).collect::<Vec<_>>(),
+        "requirements": all.unique_by(|it| it["name"].as_str()).collect_vec(),
     });
     for (field, value) in groups.iter().flat_map(|group| &group.basis.settings) {
-        spec[*field] = value.clone();
+        spec[field] = value.clone();
     }
+    // Of two policies, the older one applies. So this one replaces it, unless others need it.
+    let name = match (&first.basis.own_policy, shared_policy(report, first)) {
+        (Some(own), None) => own.to_string(),
+        (_, Some(shared)) if *shared == *first.cluster => format!("{shared}-own"),
+        _ => first.cluster.to_string(),
+    };
     (!labels.is_empty()).then(|| {
         json!({
             "apiVersion": "quorate.dev/v1alpha1",
             "kind": "PlacementPolicy",
-            "metadata": {"name": first.cluster, "namespace": first.namespace},
+            "metadata": {"name": name, "namespace": first.namespace},
             "spec": spec,
         })
     })

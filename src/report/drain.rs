@@ -351,11 +351,13 @@ fn databases(report: &DrainReport, other: &str, most: usize) -> Vec<String> {
 fn unknown(report: &DrainReport) -> BTreeMap<String, String> {
     let DrainReport { now, unknown, may_stop, unjudged, stops, interrupted, .. } = report;
     let mut all = now.unknown.clone();
+    all.extend(report.unhealthy.clone());
     all.retain(|name, _| unjudged.contains(name) || !may_stop.contains_key(name));
     all.retain(|name, _| !stops.contains(name) && !interrupted.contains(name));
     let changed = now.changed(&report.unknown_budgets).into_iter();
     all.extend(changed.filter(|(name, _)| !may_stop.contains_key(name)));
-    all.extend(unknown.clone());
+    let others = unknown.iter().filter(|(name, _)| !report.unhealthy.contains_key(*name));
+    all.extend(others.map(|(name, reason)| (name.clone(), reason.clone())));
     all
 }
 

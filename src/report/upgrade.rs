@@ -128,8 +128,12 @@ fn obstacles(
 fn unknown(report: &UpgradeReport) -> BTreeMap<String, String> {
     let mut all = report.now.changed(&report.unknown_budgets);
     all.extend(report.now.unknown.clone());
+    let mut unhealthy = report.unhealthy.clone();
+    unhealthy.retain(|name, _| !report.interrupted.contains(name));
+    all.extend(unhealthy);
     all.retain(|name, _| report.obstacles.iter().all(|it| it.is_unjudged || it.object != *name));
-    all.extend(report.unknown.clone());
+    let others = report.unknown.iter().filter(|(name, _)| !report.unhealthy.contains_key(*name));
+    all.extend(others.map(|(name, reason)| (name.clone(), reason.clone())));
     all
 }
 

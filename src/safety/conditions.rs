@@ -74,9 +74,9 @@ pub(crate) fn serves_without(
 fn hides_rule(gap: &Gap) -> bool {
     match gap {
         Gap::CustomResource { sets_rule, .. } => *sets_rule,
-        Gap::Forbidden(_) | Gap::Unparsed => true,
+        Gap::Forbidden(_) | Gap::Unlisted(_) | Gap::Unparsed => true,
         // Only reports know these.
-        Gap::FirstVolume | Gap::Shortfall(_) => false,
+        Gap::FirstVolume | Gap::Shortfall(_) | Gap::Health(_) | Gap::WeakPolicy => false,
         // A drain or a preemption still has to get on. A move is left to a person.
         Gap::Copies(_) | Gap::Roles(_) | Gap::Setting(_) | Gap::Overlay => false,
         // `GroupStanding::serves_without` takes these into account.

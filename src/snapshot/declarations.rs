@@ -151,10 +151,10 @@ impl Settings {
 }
 
 impl Declarations {
-    /// Adds or updates a custom resource. Returns whether the stored fields have changed. Most
-    /// updates change only the status, which is not stored.
+    /// Adds or updates a custom resource. Returns whether more than its health has changed, on
+    /// which no decision depends. Most updates change only the status.
     pub(super) fn set(&mut self, resource: &CustomResource) -> bool {
-        let CustomResource { group, kind, metadata, spec } = resource.clone();
+        let CustomResource { group, kind, metadata, spec, status } = resource.clone();
         let metadata = ObjectMeta {
             name: Str::default(),
             namespace: Str::default(),
@@ -162,11 +162,14 @@ impl Declarations {
             owner_references: Vec::new(),
             ..metadata
         };
-        let new = CustomResource { group, kind, metadata, spec };
+        let new = CustomResource { group, kind, metadata, spec, status };
         let namesakes = self.0.entry(resource.key()).or_default();
         let is_of_kind = |old: &CustomResource| old.group == new.group && old.kind == new.kind;
-        if namesakes.contains(&new) {
-            return false;
+        if let Some(old) = namesakes.iter_mut().find(|old| is_of_kind(old)) {
+            old.status.clone_from(&new.status);
+            if *old == new {
+                return false;
+            }
         }
         namesakes.retain(|old| !is_of_kind(old));
         namesakes.push(new);

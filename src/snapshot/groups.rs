@@ -8,6 +8,7 @@ mod families;
 mod group;
 mod growth;
 mod installation;
+mod overruled;
 mod peers;
 mod relations;
 mod replica_sets;
@@ -32,6 +33,7 @@ use self::families::Families;
 use self::group::is_by_ordinal;
 pub(crate) use self::group::{Group, Member, SizeSource};
 pub(crate) use self::growth::CREATED_TOGETHER;
+pub(crate) use self::overruled::{Consensus, Overruled};
 use self::peers::Peers;
 pub(crate) use self::peers::SHARING_MAX;
 use self::replica_sets::ReplicaSet;
@@ -75,6 +77,15 @@ pub struct Groups {
 impl Groups {
     /// Computes the groups to which a pod belongs, whether it has a node or not.
     pub fn memberships(&self, pod: &PodInfo, namespace_labels: &Labels) -> Vec<Membership> {
+        self.ask_catalogue(pod, namespace_labels, Catalogue::memberships)
+    }
+
+    fn ask_catalogue(
+        &self,
+        pod: &PodInfo,
+        namespace_labels: &Labels,
+        question: fn(&Catalogue, MemberCandidate<'_>) -> Vec<Membership>,
+    ) -> Vec<Membership> {
         let Some(catalogue) = &self.catalogue else {
             return Vec::new();
         };
@@ -85,20 +96,23 @@ impl Groups {
             api::OwnerReference { uid: set.uid.clone(), ..orphan.set.clone() }
         });
         let ties = set.map(|set| &*set.ties).or_else(|| self.families.of_orphans(key.as_ref()?));
-        let mut found = catalogue.memberships(MemberCandidate {
-            namespace: &pod.key.namespace,
-            namespace_labels,
-            name: &pod.key.name,
-            labels: &pod.labels,
-            owners: &self.controllers.above(adopting.as_ref().or(pod.parent())),
-            program: &pod.template.program,
-            has_claims: pod.has_claims(),
-            runs_once: pod.template.runs_once,
-            software: pod.template.software.as_deref(),
-            replicas: set.map(|set| set.replicas),
-            first_ordinal: set.map_or(0, |set| set.first),
-            family: ties.and_then(|ties| self.families.of(&pod.key.namespace, ties)),
-        });
+        let mut found = question(
+            catalogue,
+            MemberCandidate {
+                namespace: &pod.key.namespace,
+                namespace_labels,
+                name: &pod.key.name,
+                labels: &pod.labels,
+                owners: &self.controllers.above(adopting.as_ref().or(pod.parent())),
+                program: &pod.template.program,
+                has_claims: pod.has_claims(),
+                runs_once: pod.template.runs_once,
+                software: pod.template.software.as_deref(),
+                replicas: set.map(|set| set.replicas),
+                first_ordinal: set.map_or(0, |set| set.first),
+                family: ties.and_then(|ties| self.families.of(&pod.key.namespace, ties)),
+            },
+        );
         self.declarations.withhold_votes(&mut found, &pod.labels);
         found
     }

@@ -64,7 +64,7 @@ pub(crate) use budgets::{Budget, Budgets};
 pub(crate) use columns::{Columns, ResourceId};
 pub(crate) use extenders::{ExtenderAnswer, Extenders};
 pub(crate) use groups::{
-    AbsentMembers, CREATED_TOGETHER, Group, Groups, Member, SetUp, SizeSource,
+    AbsentMembers, CREATED_TOGETHER, Consensus, Group, Groups, Member, Overruled, SetUp, SizeSource,
 };
 pub(crate) use identity::Identity;
 pub(crate) use matches::{NodeCounts, PodCount, PodQuery};

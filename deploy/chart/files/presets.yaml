@@ -1914,6 +1914,8 @@ customResources:
     mysql.oracle.com:
     - innodbclusters
   opensearch:
+    opensearch.opster.io:
+    - opensearchclusters
     opensearch.org:
     - opensearchclusters
   percona-postgresql:

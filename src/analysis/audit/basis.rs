@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::{labels, words};
+use super::{labels, requirements, words};
 use crate::analysis::drain::derived::budgets_of_operator;
-use crate::groups::{Check, Engine, Fact, Origin, Outage, Rule};
+use crate::groups::{Check, Engine, Fact, Origin, Source};
 use crate::model::Str;
-use crate::placement::{Gap, GroupStanding, OPERATOR_RUNS};
+use crate::placement::{GroupStanding, OPERATOR_RUNS};
 use crate::snapshot::{PodInfo, SizeSource, View};
 use crate::steps::{Command, url_segment};
 
@@ -38,18 +38,22 @@ pub struct Basis {
     pub needs_roles: bool,
     /// An entry for `spec.requirements` of a PlacementPolicy that states this group's rule.
     pub requirement: Value,
+    /// The entries that a policy needs beside it, because they follow from this rule or go with it.
+    pub other_requirements: Vec<Value>,
     /// The labels that all members share and are expected to keep, for the selector of a policy.
     #[serde(skip)]
     pub(crate) labels: BTreeMap<Str, Str>,
     /// Other fields that a PlacementPolicy needs to describe this group, such as `dependsOn`.
     #[serde(skip)]
-    pub(crate) settings: BTreeMap<&'static str, Value>,
+    pub(crate) settings: BTreeMap<String, Value>,
+    /// The PlacementPolicy that applies today, unless that is a ClusterPlacementPolicy.
+    #[serde(skip)]
+    pub(crate) own_policy: Option<Str>,
 }
 
 impl Basis {
     pub(super) fn of(view: &View<'_>, group: &GroupStanding<'_>) -> Self {
-        let mut pods: Vec<&PodInfo> = group.voters().into_iter().map(|one| &*one.pod).collect();
-        pods.extend(group.pods.waiting.values().map(|pod| &**pod));
+        let pods = requirements::pods(&group.pods);
         let engine = engine(group);
         let how = group.definition.terms.check.map(Check::Exec).or(engine.map(|one| one.check));
         let labels = labels::lasting(view.snapshot(), &group.definition, &pods);
@@ -63,9 +67,14 @@ impl Basis {
             can_ask: can_ask(view, group),
             is_answered: group.definition.terms.is_answered,
             needs_roles: view.snapshot().groups().is_redis_cluster(&group.key),
-            requirement: requirement(group, &pods, &labels),
+            requirement: requirements::own(view.snapshot(), group),
+            other_requirements: requirements::others(view.snapshot(), group),
             labels,
-            settings: settings(group),
+            settings: requirements::settings(view.snapshot(), group),
+            own_policy: match &group.definition.source {
+                Source::Policy(name) => Some(name.clone()),
+                _ => None,
+            },
         }
     }
 }
@@ -163,47 +172,4 @@ fn check(how: Check, pod: &PodInfo) -> Option<Command> {
             Some(Command::kubectl("get").flag("--raw", url))
         }
     }
-}
-
-fn requirement(group: &GroupStanding<'_>, pods: &[&PodInfo], labels: &BTreeMap<Str, Str>) -> Value {
-    let name = group.key.part.replace('/', "-");
-    let mut requirement = match group.rule {
-        Rule::Majority | Rule::MastersMajority => json!({"rule": "majority"}),
-        Rule::Promotion => json!({"rule": "promotion"}),
-        Rule::Untolerant => json!({"rule": "untolerant"}),
-        Rule::Copies { factor, needed } => {
-            json!({"rule": "copies", "replicationFactor": factor, "needed": needed})
-        }
-        Rule::ErasureCoding => json!({"needed": group.needed()}),
-    };
-    requirement["name"] = json!(if name.is_empty() { "members" } else { &name });
-    if group.definition.terms.subset.is_some() || labels.is_empty() {
-        requirement["pods"] = pods.iter().map(|pod| json!(pod.key.name)).collect();
-    } else {
-        requirement["selector"] = json!({"matchLabels": labels});
-    }
-    if group.definition.terms.outage != Outage::Stops {
-        requirement["outage"] = json!(group.definition.terms.outage);
-    }
-    requirement
-}
-
-fn settings(group: &GroupStanding<'_>) -> BTreeMap<&'static str, Value> {
-    let mut settings = BTreeMap::new();
-    if let Some(label) = group.pods.apart_by(&group.definition) {
-        settings.insert("copiesApartBy", json!(label));
-    }
-    let own = group.dependencies.iter().filter(|one| one.key.namespace == group.key.namespace);
-    let found = own.map(|one| format!("{}/{}", one.key.cluster, one.key.part));
-    // Dependencies that were not found are listed too, so that the user can correct their names.
-    let missing = group.gaps.iter().filter_map(|gap| match gap {
-        Gap::Dependency(name) if name.is_empty() => Some("name-of-the-database".to_owned()),
-        Gap::Dependency(name) => Some(name.to_string()),
-        _ => None,
-    });
-    let names: Vec<Value> = found.chain(missing).map(|name| json!({"name": name})).collect();
-    if !names.is_empty() {
-        settings.insert("dependsOn", json!(names));
-    }
-    settings
 }

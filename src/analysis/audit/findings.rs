@@ -1,6 +1,7 @@
 //! Collects the findings of an audit, each with its remedy, and sorts them by severity.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::kinds::FindingKind;
 use super::pinned::pinned;
@@ -10,7 +11,7 @@ use super::separation::Separation;
 use super::under_way::UnderWay;
 use super::{
     AuditQuestion, dependencies, empty_dirs, guarantees, incomplete, outages, returning,
-    shortfalls, spot, words,
+    shortfalls, spot, weak_policies, words,
 };
 use crate::analysis::gist::{Effect, Gist};
 use crate::analysis::policy_status::{PolicyProblem, policy_of};
@@ -109,7 +110,8 @@ impl<'a> Findings<'a> {
     pub(super) fn add_all(&mut self, groups: &[GroupStanding<'_>]) {
         let stopped = groups.iter().filter(|group| group.is_down());
         self.stopped = stopped.map(|group| group.key.database()).collect();
-        let mut short = BTreeSet::new();
+        let mut shared = BTreeSet::new();
+        let mut overruled = BTreeSet::new();
 
         for group in groups {
             let placement = (group.availability.lost > 0)
@@ -131,12 +133,17 @@ impl<'a> Findings<'a> {
                 let of_needed = |needed| dependencies::finding(self.view, group, &stops, needed);
                 self.found.extend(group.dependencies.iter().filter_map(of_needed));
             }
-            // All parts of a database have its shortfall, which is one finding.
+            // All parts of a database share one finding for its shortfall, and one for its health.
             let gaps = group.gaps.iter().filter(|gap| match gap {
-                Gap::Shortfall(_) => short.insert((group.key.database(), *gap)),
+                Gap::Shortfall(_) | Gap::Health(_) => shared.insert((group.key.database(), *gap)),
                 Gap::NoPrimary => under_way.is_none(),
+                Gap::WeakPolicy => false,
                 _ => true,
             });
+            let dropped = group.overruled.iter().filter(|it| overruled.insert(&it.key));
+            let of_policy =
+                |it: &Arc<_>| weak_policies::finding(self.view, self.domains, group, it);
+            self.found.extend(dropped.filter_map(of_policy));
             self.found.extend(gaps.map(|gap| incomplete::of_group(self.view, group, gap)));
             self.found.extend(shortfalls::only_host(group, &self.remedies));
             self.found.extend(shortfalls::untolerant(group, &self.remedies));
@@ -320,6 +327,7 @@ impl<'a> Findings<'a> {
             self.found.push(finding.with_subject(absent));
         }
         self.found.extend(incomplete::of_cluster(self.view));
+        self.found.extend(incomplete::of_failed_lists(self.view));
         self.found.extend(incomplete::of_manifests(self.view));
         self.add_all_at_once();
     }

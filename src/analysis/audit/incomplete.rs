@@ -13,6 +13,7 @@ use crate::analysis::gist::{Effect, Gist};
 use crate::analysis::rendering::{self, ChangedBudget, render};
 use crate::api::admission::AdmissionRule;
 use crate::api::decode::{BrokenWorkload, Environment, InputGaps};
+use crate::api::health::IllHealth;
 use crate::groups::suggests_database;
 use crate::model::{Place, Str, all_of, counted};
 use crate::placement::{Gap, GroupStanding};
@@ -27,7 +28,8 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
     // Most gaps only mean that the input lacks a fact. `NoPrimary`, `NoOperator` and `DataLocation`
     // are real risks in the cluster, so they get a higher severity.
     let severity = match gap {
-        Gap::NoPrimary | Gap::NoOperator => Severity::High,
+        Gap::NoPrimary | Gap::NoOperator | Gap::Health(IllHealth::Red) => Severity::High,
+        Gap::Health(_) => Severity::Medium,
         Gap::DataLocation | Gap::NoPod(_) | Gap::FirstVolume | Gap::Shortfall(_) => {
             Severity::Medium
         }
@@ -47,6 +49,10 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
             let title = format!("{} may lack a part of its members", group.key.database());
             (Effect::MayLackMembers, title)
         }
+        Gap::Health(IllHealth::Yellow) => {
+            (Effect::NotKnown, format!("{} may not survive a failure", group.key.database()))
+        }
+        Gap::Health(_) => (Effect::MayBeDown, format!("{} may be down", group.key.database())),
         Gap::NewMembers(_) => {
             let title = format!("it is not known whether the new members of {name} have joined");
             (Effect::NotKnown, title)
@@ -62,6 +68,7 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
             let describe = describe_asker(&group.key.namespace, &shortfall.asker);
             Step::inspect(remedy(view, gap), describe).into()
         }
+        (Gap::Unlisted(kinds), _) => list_again(view, kinds).into(),
         (Gap::Overlay, _) if let Some(step) = rendering::of_group(view.snapshot(), group) => {
             step.into()
         }
@@ -70,6 +77,7 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
     let kind = match gap {
         Gap::NoPrimary => FindingKind::NoPrimary,
         Gap::NoOperator => FindingKind::NoOperator,
+        Gap::Health(_) => FindingKind::Unhealthy,
         _ => FindingKind::Incomplete,
     };
     let finding = Finding::about(group, severity, kind).with_subject(subject(gap));
@@ -104,6 +112,9 @@ fn subject(gap: &Gap) -> String {
         Gap::FirstVolume => ("first volume", ""),
         Gap::Shortfall(_) => ("shortfall", ""),
         Gap::Unparsed => ("unparsed", ""),
+        Gap::Unlisted(_) => ("unlisted", ""),
+        Gap::Health(_) => ("health", ""),
+        Gap::WeakPolicy => ("weak policy", ""),
     };
     format!("{name} {object}")
 }
@@ -147,14 +158,31 @@ pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
 /// Returns a finding for an input without databases, if a part that was not read may have some.
 pub(super) fn of_unread_input(view: &View<'_>, groups: &[GroupStanding<'_>]) -> Option<Finding> {
     let gaps = &view.snapshot().gaps;
-    let is_whole =
-        !gaps.has_unread_workloads() && gaps.namespaces.is_empty() && gaps.unparsed.is_empty();
+    let is_whole = !gaps.has_unread_workloads()
+        && gaps.namespaces.is_empty()
+        && gaps.unparsed.is_empty()
+        && gaps.unlisted.is_empty();
     if is_whole || !groups.is_empty() {
         return None;
     }
     let cause = "the part of the input that was not read may have databases";
     let words = ["the input", "no database was judged", cause, "audit the running cluster"];
     Some(Finding { kind: FindingKind::NothingJudged, ..of_input(Severity::Low, words, Vec::new()) })
+}
+
+/// Returns a finding if a list has failed, because it may have databases without any pod.
+pub(super) fn of_failed_lists(view: &View<'_>) -> Option<Finding> {
+    let kinds = Some(&view.snapshot().gaps.unlisted).filter(|kinds| !kinds.is_empty())?;
+    let names = words::names(kinds);
+    let cause = Gap::Unlisted(kinds.clone()).to_string();
+    let words = [&names, "some databases may be missing", &cause, ""];
+    let remedy = list_again(view, kinds).into();
+    Some(Finding { remedy, ..of_input(Severity::Low, words, Vec::new()) })
+}
+
+fn list_again(view: &View<'_>, kinds: &BTreeSet<Str>) -> Step {
+    let list = Command::kubectl("get --all-namespaces").operand(kinds.iter().join(","));
+    Step::inspect(remedy(view, &Gap::Unlisted(kinds.clone())), list)
 }
 
 /// Returns a finding if the work limit has left `skipped` nodes without a full check for blocked
@@ -264,9 +292,17 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
                                Another namespace needs a ClusterPlacementPolicy"
             .to_owned(),
         Gap::Copies(_) => "tell Quorate how many copies the database keeps. The command below \
-                           prints a PlacementPolicy for this. In it, change the line `rule:` to \
-                           `rule: copies`. Add `replicationFactor` (all copies) and `needed` (how \
-                           many must be up). Then apply it, or add its file to the audit"
+                           prints a PlacementPolicy for this, and how to apply it. Change only \
+                           the numbers `replicationFactor` (all copies) and `needed` (how many \
+                           must be up)"
+            .to_owned(),
+        Gap::Health(IllHealth::Unknown) => "read the log of its operator".to_owned(),
+        Gap::Health(_) => "ask the database which shards are unassigned, and why. Drain no node \
+                           until its health is green"
+            .to_owned(),
+        Gap::WeakPolicy => "add the majority to the policy".to_owned(),
+        Gap::Unlisted(_) => "repair what the error of the command below names, such as the \
+                             conversion webhook of the operator"
             .to_owned(),
         Gap::Roles(None) => "add --ask to this command, or to the one for the dump".to_owned(),
         Gap::Roles(Some(_)) => "ask again when all members run and answer".to_owned(),

@@ -85,6 +85,8 @@ kinds! {
     MembersDown, [], "Members of a database are down";
     NoPrimary, [Down, Unknown], "A database has no working primary";
     NoOperator, [Unknown], "The operator that makes failovers is down";
+    Unhealthy, [Unknown], "A database reports a health other than green";
+    WeakPolicy, [Unknown], "A placement policy is weaker than the consensus of a database";
     Incomplete, [Unknown], "Not everything is known";
     NothingJudged, [Unread, Unknown], "No database was found, and not all of the input was read";
     UnderWay, [Unknown], "A database is being set up or switched off, or switches its primary";

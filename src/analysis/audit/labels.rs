@@ -3,9 +3,11 @@
 //! The labels that all members share today are not enough. Vault and operators also keep the state
 //! of a pod in labels, such as `vault-sealed=false`, and a new pod does not have them yet.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::groups::{Applies, Definition, MemberSelector};
+use serde_json::{Value, json};
+
+use crate::groups::{Applies, Definition, GroupKey, MemberSelector};
 use crate::model::{Labels, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::{Group, Member, PodInfo, Snapshot};
@@ -41,6 +43,39 @@ pub(super) fn lasting(
         })
         .map(|(key, value)| (key.clone(), value.clone()))
         .collect()
+}
+
+/// Returns the selector for a requirement with these voters of a group. None if no label tells them
+/// from the other parts of the database.
+pub(super) fn for_requirement(
+    snapshot: &Snapshot,
+    key: &GroupKey,
+    group: &Group,
+    pods: &[&PodInfo],
+) -> Option<Value> {
+    let definition = group.definition()?;
+    let shared = Some(lasting(snapshot, definition, pods)).filter(|labels| !labels.is_empty())?;
+    let is_selected =
+        |pod: &PodInfo| shared.iter().all(|(key, it)| pod.labels.get(key) == Some(it));
+    let is_member = |uid: &Str| group.members.contains_key(uid) || group.waiting.contains_key(uid);
+    // The labels of a shard tell it from the other shards.
+    let parts = snapshot.groups().siblings(key).map(|(_, other)| other);
+    let parts = parts.filter(|it| it.definition().is_some_and(|it| it.part != definition.part));
+    let others = parts.flat_map(Group::pods).filter(|it| is_selected(it) && !is_member(&it.uid));
+    let others = Vec::from_iter(others);
+    let Some(first) = others.first() else { return Some(json!({"matchLabels": shared})) };
+
+    // The others are named, so that the requirement covers a pool that is added later.
+    first.labels.iter().find_map(|(key, _)| {
+        let values = others.iter().map(|pod| {
+            pod.labels.get(key).filter(|value| lasts(snapshot, definition, pod, key, value))
+        });
+        let values: BTreeSet<&Str> = values.collect::<Option<_>>()?;
+        let mut own = pods.iter().filter_map(|pod| pod.labels.get(key));
+        let except = json!({"key": key, "operator": "NotIn", "values": values});
+        own.all(|value| !values.contains(value))
+            .then(|| json!({"matchLabels": shared, "matchExpressions": [except]}))
+    })
 }
 
 /// Returns the selector for a spread or anti-affinity rule in a member's pod template. Several

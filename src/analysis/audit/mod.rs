@@ -32,6 +32,7 @@ mod remedies;
 mod remedy;
 mod report;
 mod required;
+mod requirements;
 mod returning;
 mod rules;
 mod selectors;
@@ -45,6 +46,7 @@ mod tests;
 mod under_way;
 mod unknown;
 pub(crate) mod upgrade;
+mod weak_policies;
 mod what_if;
 
 use std::collections::BTreeSet;
@@ -128,9 +130,9 @@ pub(crate) fn audit_for(
     let domains = FailureDomains::of(view, question.topology);
     let standing = ClusterStanding::of_namespace(view, &domains, question.namespace);
     let groups = &standing.groups;
-    let losses = standing.losses();
     let if_lost = if_lost(question, &domains, groups)?;
-    let (declared, pairs, pairs_left_out) = losses::declared(question, &domains, &losses);
+    let (declared, pairs, pairs_left_out) =
+        losses::declared(question, &domains, &standing.losses());
     let primaries = PrimariesReport::of(view, &standing);
     let mut findings = Findings::new(question, &domains);
     findings.focus = focus.map(str::to_owned);
@@ -192,6 +194,7 @@ pub(crate) fn audit_for(
         unknown_databases,
         missing_namespaces: view.snapshot().gaps.namespaces.clone(),
         if_lost,
+        has_crds: view.snapshot().gaps.has_crds,
         health,
     })
 }

@@ -69,6 +69,9 @@ pub struct AuditReport {
     pub missing_namespaces: BTreeSet<Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_lost: Option<IfLost>,
+    /// Whether the cluster has the definition of PlacementPolicy. None if that is not known.
+    #[serde(skip)]
+    pub(crate) has_crds: Option<bool>,
     /// The health of the groups, in the form that the map of the cluster needs.
     #[serde(skip)]
     pub health: MapHealth,

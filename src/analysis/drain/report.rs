@@ -54,6 +54,9 @@ pub(crate) struct DrainReport {
     /// confirm a fact behind the quorum rule. Each value names the missing fact. These entries do
     /// not make a CI check fail.
     pub unknown: BTreeMap<String, String>,
+    /// The databases that lose a member while their custom resource reports a health other than
+    /// green, each with that health in words. These entries do not make a CI check fail.
+    pub unhealthy: BTreeMap<String, String>,
     /// Whether evicted pods would stay pending, but Karpenter manages one of the drained nodes and
     /// may add a node for them.
     pub may_add_node: bool,
@@ -155,6 +158,7 @@ impl DrainReport {
         self.already_down.append(&mut other.already_down);
         self.may_stop.append(&mut other.may_stop);
         self.unknown.append(&mut other.unknown);
+        self.unhealthy.append(&mut other.unhealthy);
         self.unknown_returns.append(&mut other.unknown_returns);
         self.unknown_databases.append(&mut other.unknown_databases);
     }

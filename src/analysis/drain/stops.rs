@@ -64,6 +64,7 @@ impl<'a> Dependents<'a> {
         let gone = if was_down { &BTreeSet::new() } else { &absences.gone };
         for group in self.0.get(&member.uid).into_iter().flatten() {
             let name = group.key.to_string();
+            report.unhealthy.extend(group.ill_health().map(|it| (name.clone(), it.to_string())));
             let stops =
                 if group.is_tolerant() { &mut report.stops } else { &mut report.interrupted };
             let is_hasty = || group.serves_without(State::Now, &absences.unprotected).is_no();

@@ -49,6 +49,10 @@ pub(crate) struct InputGaps {
     /// The API groups of the custom resources that do not parse, each with a namespace. That is
     /// empty if the text shows none.
     pub unparsed: BTreeSet<(Str, Str)>,
+    /// The kinds of custom resources that the API server has failed to list.
+    pub unlisted: BTreeSet<Str>,
+    /// Whether the cluster has the definition of PlacementPolicy. None if that is not known.
+    pub has_crds: Option<bool>,
     /// The nodes are made up for manifests that come without a cluster.
     pub has_example_nodes: bool,
     /// The values of node labels that these manifests select. Such a zone or host is not made up.
@@ -196,6 +200,8 @@ impl InputGaps {
         self.devices.append(&mut other.devices);
         self.namespaces.append(&mut other.namespaces);
         self.unparsed.append(&mut other.unparsed);
+        self.unlisted.append(&mut other.unlisted);
+        self.has_crds = self.has_crds.or(other.has_crds);
         self.lacks_nodes |= other.lacks_nodes;
         self.has_example_nodes |= other.has_example_nodes;
         self.selected.append(&mut other.selected);

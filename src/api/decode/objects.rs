@@ -209,7 +209,10 @@ impl Objects {
     fn add_dump_info(&mut self, text: &str, place: &TextLocation) {
         let info = typed(text).map(|(info, _)| info);
         let answers = typed(text).map(|(StoredAnswers { answers }, _)| answers);
-        self.dump = Some(info.as_ref().cloned().unwrap_or_default());
+        let stored: DumpInfo = info.as_ref().cloned().unwrap_or_default();
+        self.gaps.unlisted.extend(stored.unlisted.iter().cloned());
+        self.gaps.has_crds = stored.has_crds;
+        self.dump = Some(stored);
         match info.and(answers) {
             Ok(answers) => self.answers.extend(answers),
             Err(problem) => {

@@ -1,6 +1,8 @@
 //! Finds typing mistakes in the kinds of Quorate, which a decoder for API objects would ignore, and
 //! reads what `quorate dump` says about a dump.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strsim::damerau_levenshtein;
@@ -29,6 +31,12 @@ const FILE_KINDS: [(&str, &str); 4] = [
 pub(crate) struct DumpInfo {
     /// The kinds that the user was not allowed to list.
     pub(crate) forbidden: Vec<Str>,
+    /// The kinds of custom resources that the API server failed to list.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) unlisted: BTreeSet<Str>,
+    /// Whether the cluster had the definition of PlacementPolicy.
+    #[serde(rename = "hasCrds", skip_serializing_if = "Option::is_none")]
+    pub(crate) has_crds: Option<bool>,
     /// When the cluster was read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) time: Option<jiff::Timestamp>,

@@ -67,6 +67,9 @@ const OPERATORS: &[Operator] = &[
     row("moco", "MySQLCluster.moco.cybozu.com", rules::moco),
     row("mongodb-community", "MongoDBCommunity.mongodbcommunity.mongodb.com", rules::mongodb),
     row("mongodb-enterprise", "MongoDB.mongodb.com", rules::mongodb).listed_as("mongodb"),
+    row("opensearch", "OpenSearchCluster.opensearch.org", |_| None),
+    row("opensearch", "OpenSearchCluster.opensearch.opster.io", |_| None)
+        .listed_as("opensearchclusters"),
     row("percona-postgresql", "PerconaPGCluster.pgv2.percona.com", rules::crunchy)
         .with_pods(|object, _| pods::patroni(object, true)),
     row("percona-server-mongodb", "PerconaServerMongoDB.psmdb.percona.com", rules::percona_mongodb)

@@ -15,7 +15,15 @@ const KINDS_SHOWN_MAX: usize = 6;
 /// The phase of a claim that has a volume, and of that volume.
 const BOUND: &str = "Bound";
 
-pub(super) fn of_rights(forbidden: &[Str]) -> Option<String> {
+/// The kinds that the user may not list, and those whose list has failed.
+pub(super) fn of_lists(objects: &Objects, forbidden: &[Str]) -> Vec<String> {
+    let kinds = all_of(&objects.gaps.unlisted, KINDS_SHOWN_MAX);
+    let failed = (!kinds.is_empty())
+        .then(|| format!("the API server failed to list {kinds}, so the result is incomplete"));
+    of_rights(forbidden).into_iter().chain(failed).collect()
+}
+
+fn of_rights(forbidden: &[Str]) -> Option<String> {
     let kinds = all_of(forbidden, KINDS_SHOWN_MAX);
     let effect = match lacks_nodes(forbidden) {
         true => "only hosts are checked, and no zones",
@@ -27,7 +35,7 @@ pub(super) fn of_rights(forbidden: &[Str]) -> Option<String> {
 /// `quorate dump` says what it has left out. For other dumps, the pods have to show it.
 pub(super) fn of_dump(objects: &Objects, path: &Path) -> Vec<String> {
     if let Some(info) = &objects.dump {
-        return Vec::from_iter(of_rights(&info.forbidden));
+        return of_lists(objects, &info.forbidden);
     }
     let source = path.display();
     let namespaces: BTreeSet<&str> =

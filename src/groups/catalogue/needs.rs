@@ -8,6 +8,7 @@ use crate::groups::candidate::MemberCandidate;
 use crate::groups::definition::CopyUnit;
 use crate::groups::engines::{CHANGE_PAIRS, Engine, SENTINELS, Server, synchronous_patroni};
 use crate::groups::need::Need;
+use crate::groups::policy::Stated;
 use crate::groups::terms::{Applies, Terms};
 use crate::groups::{Definition, GroupKey, Membership, Packaging, Primary, Rule, ordinal};
 
@@ -43,29 +44,48 @@ impl Catalogue {
             Some(packaged) => self.of_preset(candidate, packaged),
             None => self.of_image(candidate, policy),
         };
-        let definition = found.first().map(|one| one.definition.clone());
+        let own = own.filter(|own| !own.requirements.is_empty());
+        let unstated = if own.is_some() { found.clone() } else { Vec::new() };
         let mut found = by_engine.unwrap_or(found);
         if !is_described {
             found.iter_mut().for_each(|membership| self.pair(candidate, membership));
         }
 
-        let Some(own) = own.filter(|own| !own.requirements.is_empty()) else { return found };
-        let Some((first, definition)) = found.first().zip(definition) else { return found };
-        let base = Membership { definition, ..first.clone() };
-        // An Elasticsearch pod can be in both a voting group and a data group. Only the data group
-        // keeps copies apart by host, so `copies` requirements are based on that group.
-        let by_host = found.iter().find(|it| it.definition.copies_apart_by == CopyUnit::Host);
-        let of_copies = by_host.filter(|it| it.key != base.key).unwrap_or(&base).clone();
+        let Some(own) = own else { return found };
+        let stated = own.requirements.iter().filter(|stated| stated.has(candidate));
+        let stated = stated.filter_map(|it| self.required(candidate, it, &unstated, &found));
+        let stated = Vec::from_iter(stated);
         if !own.has_rule() {
             found.clear();
         }
-        let stated = own.requirements.iter().filter(|stated| stated.has(candidate));
-        found.extend(stated.map(|stated| {
-            let has_copies = matches!(stated.need.rule, Rule::Copies { .. });
-            let base = if has_copies { &of_copies } else { &base };
-            self.joining(candidate, base, stated.need.clone())
-        }));
+        found.extend(stated);
         found
+    }
+
+    /// Returns the pod's group for a requirement of its policy. `packaged` has its groups before an
+    /// engine has stated their rules, and `found` afterwards.
+    fn required(
+        &self,
+        candidate: MemberCandidate<'_>,
+        stated: &Stated,
+        packaged: &[Membership],
+        found: &[Membership],
+    ) -> Option<Membership> {
+        let mut need = stated.need.clone();
+        let namesake = found.iter().find(|it| it.key.requirement() == *need.name);
+        // An Elasticsearch pod can be in both a voting group and a data group. Only the data group
+        // keeps copies apart by host, so `copies` requirements are based on that group.
+        let has_copies = matches!(need.rule, Rule::Copies { .. });
+        let is_by_host = |it: &&Membership| it.definition.copies_apart_by == CopyUnit::Host;
+        let by_host = found.iter().find(is_by_host).filter(|_| has_copies);
+        let model = namesake.or(by_host).or(found.first())?;
+
+        let of_preset = packaged.iter().find(|it| it.key == model.key);
+        let definition = of_preset.or(packaged.first())?.definition.clone();
+        let is_whole = namesake.is_some() && stated.can_have_all(&definition);
+        need.is_restated = is_whole && of_preset.is_some();
+        need.voter = model.voter || !is_whole;
+        Some(self.joining(candidate, &Membership { definition, ..model.clone() }, need))
     }
 
     /// Returns the groups that an engine defines for a pod, in place of `base`, the group from the
@@ -184,12 +204,17 @@ impl Catalogue {
         // Each value of a label such as the shard gets its own group for this requirement.
         let values = base.definition.parts.iter().filter_map(|key| candidate.labels.get(key));
         let part: Vec<&str> = std::iter::once(&need.name).chain(values).map(|w| &**w).collect();
+        let primary = match need {
+            Need { is_restated: true, .. } => base.primary,
+            Need { has_only_primaries: true, .. } => Primary::Predicted,
+            _ => Primary::No,
+        };
         Membership {
             key: GroupKey { part: part.join("/").into(), ..base.key.clone() },
             member: base.member.clone(),
             rack,
             voter: need.voter,
-            primary: if need.has_only_primaries { Primary::Predicted } else { Primary::No },
+            primary,
             definition: self.stated(base, need),
         }
     }

@@ -52,6 +52,7 @@ pub(super) const CONSUL: Engine = Engine {
 
 pub(super) const VAULT: Engine = Engine {
     name: "vault",
+    can_lack_raft: true,
     title: "Vault, OpenBao",
     images: &["vault", "vault-enterprise", "openbao", "openbao-ubi"],
     check: Check::Get(8200, "/v1/sys/seal-status"),
@@ -61,6 +62,7 @@ pub(super) const VAULT: Engine = Engine {
 
 pub(super) const NATS: Engine = Engine {
     name: "nats",
+    can_lack_raft: true,
     title: "NATS",
     images: &["nats", "nats-server"],
     tested: true,

@@ -42,6 +42,8 @@ pub(crate) struct Engine {
     pub tested: bool,
     /// Whether a single member without a claim is usually a cache, whose data nobody misses.
     pub is_often_cache: bool,
+    /// Whether the engine also runs without its Raft group, which needs volumes.
+    pub can_lack_raft: bool,
     /// The command or HTTP request with which a user can verify Quorate's assumptions.
     pub check: Check,
     /// Advice on how to make the database keep copies of its data in different zones.
@@ -84,6 +86,7 @@ const fn engine(restart: Restart, election: Election) -> Engine {
         other_election: |_| None,
         tested: false,
         is_often_cache: false,
+        can_lack_raft: false,
         check: Check::None,
         awareness: None,
         rejoining: None,

@@ -1,6 +1,6 @@
 //! Elasticsearch and OpenSearch.
 
-use super::server::{Address, Server, stem};
+use super::server::{Address, Server, Software, stem};
 use super::{Check, Election, Engine, Restart, engine};
 use crate::groups::Rule;
 use crate::groups::need::Need;
@@ -25,6 +25,23 @@ const MASTERS: &[&str] = &["master", "masters", "manager", "managers", "cluster_
 const GROUPS: &[&str] = &[
     "master", "masters", "manager", "managers", "data", "hot", "warm", "cold", "nodes",
 ];
+
+const ROLES: &[&str] = &["node.roles", "ELASTICSEARCH_NODE_ROLES", "OPENSEARCH_NODE_ROLES"];
+
+impl Software {
+    /// Whether the roles of a node give it shards. None if the pod does not show its roles.
+    pub(crate) fn holds_shards(&self) -> Option<bool> {
+        Some(has_data_role(self.main()?.setting(ROLES)?.literal()?))
+    }
+}
+
+fn each_role(roles: &str) -> impl Iterator<Item = &str> {
+    roles.split(|c: char| !c.is_ascii_alphabetic() && c != '_')
+}
+
+fn has_data_role(roles: &str) -> bool {
+    each_role(roles).any(|role| role.starts_with("data"))
+}
 
 fn needs(server: &Server<'_>) -> Vec<Need> {
     let (is_master, has_data, fact) = roles(server);
@@ -60,11 +77,9 @@ fn roles(server: &Server<'_>) -> (bool, bool, Fact) {
         (is_master, has_data, fact)
     };
 
-    let names = ["node.roles", "ELASTICSEARCH_NODE_ROLES", "OPENSEARCH_NODE_ROLES"];
-    if let Some(setting) = server.setting(&names).filter(|setting| setting.literal().is_some()) {
-        let mut roles = setting.value.split(|c: char| !c.is_ascii_alphabetic() && c != '_');
-        let is_master = roles.clone().any(|role| MASTERS.contains(&role));
-        return found(is_master, roles.any(|role| role.starts_with("data")), Some(setting.name));
+    if let Some(setting) = server.setting(ROLES).filter(|setting| setting.literal().is_some()) {
+        let is_master = each_role(setting.value).any(|role| MASTERS.contains(&role));
+        return found(is_master, has_data_role(setting.value), Some(setting.name));
     }
     if let Some(setting) = server.setting(&["node.master", "node.data"]) {
         let is_on = |name| server.setting(&[name]).is_none_or(|one| one.value != "false");

@@ -121,6 +121,10 @@ impl Software {
         seal.and_then(Setting::literal).is_some_and(|seal| !seal.eq_ignore_ascii_case("shamir"))
     }
 
+    pub(super) fn main(&self) -> Option<&Process> {
+        self.0.first()
+    }
+
     /// The name of the main container.
     pub(crate) fn container(&self) -> &str {
         self.0.first().map_or("", |process| &process.name)

@@ -3,10 +3,11 @@
 use serde::Deserialize;
 use serde::de::{IntoDeserializer, value};
 
-use super::{PolicyError, invalid};
+use super::{PolicyError, count, invalid};
 use crate::api::PlacementPolicySpec;
 use crate::api::policy::PolicyRequirement;
 use crate::groups::candidate::MemberCandidate;
+use crate::groups::definition::Definition;
 use crate::groups::need::Need;
 use crate::groups::rule::{Rule, RuleName};
 use crate::groups::terms::{Applies, Backend, Counting};
@@ -29,6 +30,14 @@ impl Stated {
     pub(crate) fn has(&self, candidate: MemberCandidate<'_>) -> bool {
         self.selector.as_ref().is_none_or(|selector| selector.matches(candidate.labels))
             && (self.pods.is_empty() || self.pods.contains(candidate.name))
+    }
+
+    /// False if it picks some members of a group, by their names or by their roles.
+    pub(crate) fn can_have_all(&self, group: &Definition) -> bool {
+        let mut labels = self.selector.iter().flat_map(Selector::requirements).map(|it| &it.key);
+        let role = group.role.as_ref().map(|role| &role.key);
+        self.pods.is_empty()
+            && !labels.any(|key| Some(key) == role || Some(key) == group.member.as_ref())
     }
 }
 
@@ -72,7 +81,8 @@ fn need(
     need.terms.applies = Applies::Always;
     need.terms.subset = u32::try_from(pods.len()).ok();
 
-    match (requirement.rule.as_deref(), *replication_factor, *needed) {
+    let factor = count("replicationFactor", *replication_factor, wrong)?;
+    match (requirement.rule.as_deref(), factor, count("needed", *needed, wrong)?) {
         (None, None, Some(0)) => return Err(wrong("needed", "0".to_owned(), "at least 1")),
         (None, None, Some(needed)) => need.terms.counting = Counting::AtLeast(needed),
         (rule, factor, needed) => {

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use crate::api::{DecodeError, Event, Format, Kind, Need, Objects, admission, decode};
 use crate::groups::{Presets, ResourceKind};
 use crate::kubernetes::connection::{ConnectError, Connection, Purpose, describe};
-use crate::kubernetes::discovery::{self, GROUPS, Served};
+use crate::kubernetes::discovery::{self, Discovered, GROUPS, Served};
 use crate::kubernetes::wire;
 use crate::model::Str;
 use crate::steps::url_segment;
@@ -170,6 +170,10 @@ pub(crate) fn list_objects(
             lister.take_in(&path, lister.list_permitted(&path, None).await)?;
         }
         lister.add_custom_resources(presets).await?;
+
+        let ListedCluster { objects, left_out } = &mut lister.listing.cluster;
+        let policies = left_out.iter().find(|it| *it.path == *Kind::PlacementPolicy.path());
+        objects.gaps.has_crds = Some(policies.is_none_or(LeftOut::is_forbidden));
         Ok(lister.listing)
     })
 }
@@ -248,12 +252,13 @@ impl Lister<'_> {
     }
 
     /// The custom resources that declare the size of databases or pools of nodes. Kinds that are
-    /// not installed are skipped silently.
+    /// not installed are skipped silently. A list that fails concerns only the databases of its
+    /// kind, as when the conversion webhook of one operator is down.
     async fn add_custom_resources(&mut self, presets: &Presets) -> Result<(), ListError> {
         let mut kinds = presets.catalogue().declaring_kinds();
         kinds.extend(ResourceKind::of_autoscalers());
-        let served = match discovery::find(self.client, &kinds).await {
-            Ok(served) => served,
+        let Discovered { served, mut failed } = match discovery::find(self.client, &kinds).await {
+            Ok(discovered) => discovered,
             Err(error) => return self.take_in(GROUPS, Err(ListError::of(GROUPS, error))),
         };
 
@@ -267,10 +272,16 @@ impl Lister<'_> {
                 None => self.list_permitted(&path, None).await,
             };
             // No verdict depends on autoscalers, so a refusal is not worth a warning.
-            if objects.is_ok() || !ResourceKind::of_autoscalers().contains(&kind) {
-                self.take_in(&path, objects)?;
+            if objects.is_err() && ResourceKind::of_autoscalers().contains(&kind) {
+                continue;
+            }
+            if self.take_in(&path, objects).is_err() {
+                failed.push(kind);
             }
         }
+        failed.retain(|kind| !ResourceKind::of_autoscalers().contains(kind));
+        let unlisted = &mut self.listing.cluster.objects.gaps.unlisted;
+        unlisted.extend(failed.iter().map(|kind| Str::from(kind.to_string())));
         Ok(())
     }
 
@@ -282,7 +293,8 @@ impl Lister<'_> {
             plural: kind.plural().into(),
         }]
         .into();
-        discovery::find(self.client, &kinds).await.is_ok_and(|served| served.is_empty())
+        let found = discovery::find(self.client, &kinds).await;
+        found.is_ok_and(|found| found.served.is_empty() && found.failed.is_empty())
     }
 
     /// Adds the objects of an optional kind, or notes that the API server has refused them.

@@ -69,7 +69,7 @@ impl CustomResources {
         if missing.is_empty() {
             return Ok(());
         }
-        let served = discovery::find(&self.context.client, &missing).await?;
+        let served = discovery::find(&self.context.client, &missing).await?.served;
         for Served { kind, path, fields } in served {
             if may_watch(&self.context.client, &kind).await? {
                 let name = kind.to_string().into();

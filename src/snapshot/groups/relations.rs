@@ -1,10 +1,12 @@
 //! Relations between groups: which requirements apply, and which database an address refers to.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Group, Groups};
 use crate::api::OwnerReference;
 use crate::api::coordinators::{Coordinator, coordinators, names_coordinator};
+use crate::api::health::IllHealth;
 use crate::api::operators::Switchover;
 use crate::groups::{
     Address, Applies, Backend, Definition, GroupKey, InContainer, REDIS_CLUSTER, Rule, SENTINELS,
@@ -104,14 +106,36 @@ impl Groups {
         match group.applies() {
             Applies::Always => false,
             Applies::UnlessImplied => is_implied(),
-            Applies::WithoutFailover => {
-                is_implied() || self.siblings(key).any(|(other, _)| &*other.part == SENTINELS)
-            }
+            Applies::WithoutFailover => is_implied() || self.has_sentinels(key),
             Applies::BeforeDatabase => {
                 let mut others = self.in_namespace(&key.namespace);
                 others.all(|(_, other)| other.is_entry_point() || other.is_empty())
             }
         }
+    }
+
+    fn has_sentinels(&self, key: &GroupKey) -> bool {
+        self.siblings(key).any(|(other, _)| &*other.part == SENTINELS)
+    }
+
+    /// The requirements that apply, and that are idle because this one implies them.
+    pub(crate) fn implied_by<'a>(
+        &'a self,
+        key: &'a GroupKey,
+    ) -> impl Iterator<Item = (&'a GroupKey, &'a Group)> {
+        let group = self.by_key.get(key);
+        // A requirement that is implied shares its pods with this one.
+        let memberships =
+            group.into_iter().flat_map(Group::pods).flat_map(|it| self.of_known(&it.uid));
+        let others = BTreeSet::from_iter(memberships.map(|it| &it.key)).into_iter();
+        others.filter_map(|key| self.by_key.get_key_value(key)).filter(move |(key, other)| {
+            let applies = match other.applies() {
+                Applies::UnlessImplied => true,
+                Applies::WithoutFailover => !self.has_sentinels(key),
+                Applies::Always | Applies::BeforeDatabase => false,
+            };
+            applies && group.is_some_and(|group| group.implies(other))
+        })
     }
 
     /// Whether reports omit a group because it is not expected to take writes: it is a read-only
@@ -264,6 +288,17 @@ impl Groups {
         definition: &Definition,
     ) -> Option<Switchover<'_>> {
         self.declarations.reading(key, definition)?.switchover()
+    }
+
+    /// What the custom resource of a database says about its health, unless that is green.
+    pub(crate) fn ill_health(&self, key: &GroupKey, definition: &Definition) -> Option<IllHealth> {
+        let field = definition.packaging.as_ref()?.health.as_ref()?;
+        let name = PodKey::new(key.namespace.clone(), key.cluster.clone());
+        let namesakes = self.custom_resources(&name).iter();
+        // An operator that has changed its API group may leave the old object behind.
+        let of_kind = namesakes.filter(|it| it.kind == field.resource.kind);
+        let resource = of_kind.max_by_key(|it| field.resource.is_of(it))?;
+        IllHealth::at(&resource.status, &field.path)
     }
 
     fn in_namespace(&self, namespace: &Str) -> impl Iterator<Item = (&GroupKey, &Group)> + use<'_> {

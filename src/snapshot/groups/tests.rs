@@ -25,6 +25,7 @@ fn declared_as(namespace: &str, name: &str, instances: u32) -> api::CustomResour
         kind: "Cluster".into(),
         metadata: named(namespace, name),
         spec: json!({"instances": instances}),
+        status: Value::Null,
     }
 }
 
@@ -122,6 +123,7 @@ fn pools_that_members_name_say_together_how_large_a_group_is_to_be() {
         Arc::new(PodInfo::new(&pod))
     };
     let pool = |name: &str, replicas: u32| api::CustomResource {
+        status: Value::Null,
         group: "kafka.strimzi.io".into(),
         kind: "KafkaNodePool".into(),
         metadata: named("default", name),
@@ -159,6 +161,7 @@ fn a_shard_of_valkey_has_its_replicas_and_a_primary() {
     snapshot.set_catalogue(Some(Catalogue::new(&built_in().unwrap()).unwrap()));
     snapshot.set_node(NodeInfo::new(&node("n1").build()));
     snapshot.set_custom_resource(&api::CustomResource {
+        status: Value::Null,
         group: "valkey.io".into(),
         kind: "ValkeyCluster".into(),
         metadata: named("default", "kv"),
@@ -344,4 +347,15 @@ fn restored_siblings_stay_one_database_while_their_stateful_sets_come_and_go() {
     }
     pods[1..].iter().for_each(|pod| snapshot.unset_waiting(pod));
     check(&snapshot, &[("x", 1, 1)]);
+}
+
+#[test]
+fn a_change_of_health_is_stored_and_wakes_no_pod() {
+    let mut snapshot = Snapshot::default();
+    let green = declared_as("default", "pg", 3);
+    let red = api::CustomResource { status: json!({"health": "red"}), ..green.clone() };
+    assert!(snapshot.set_custom_resource(&green));
+    assert!(!snapshot.set_custom_resource(&red));
+    let stored = snapshot.groups().custom_resources(&api::Object::key(&red));
+    assert_eq!(stored[0].status, red.status);
 }

@@ -6,8 +6,11 @@ use k8s_openapi::api::core::v1::{Node, Pod};
 use quorate::internal::placement::ZONE;
 use serde_json::json;
 
-use crate::command::{Answer, program};
-use crate::control_plane::{Cluster, QUORATE, borrow, free_port, get, node, pod, wait_for};
+use crate::clusters::set;
+use crate::command::{Answer, program, run, saved};
+use crate::control_plane::{
+    ADMIN, Cluster, ControlPlane, Options, QUORATE, borrow, free_port, get, node, pod, wait_for,
+};
 use crate::policies::install;
 
 /// The daemon counts its groups every 30 seconds.
@@ -101,4 +104,75 @@ fn metrics_and_the_status_of_a_policy_follow_the_readiness_of_pods_and_nodes() {
     });
     assert_eq!([&status["tolerant"], &status["atRisk"]], [0, 1], "{status}");
     assert_eq!(status["conditions"][2]["reason"], "NoQuorum", "{status}");
+}
+
+const MOCO: &str = "/apis/moco.cybozu.com/v1beta2/mysqlclusters";
+/// MOCO's kind, with a conversion webhook that is down.
+const UNCONVERTIBLE: &str = r#"
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: mysqlclusters.moco.cybozu.com }
+spec:
+  group: moco.cybozu.com
+  scope: Namespaced
+  names: { kind: MySQLCluster, plural: mysqlclusters }
+  versions:
+  - { name: v1beta1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }
+  - { name: v1beta2, served: true, storage: false, schema: { openAPIV3Schema: { type: object } } }
+  conversion:
+    strategy: Webhook
+    webhook:
+      conversionReviewVersions: [v1]
+      clientConfig: { url: "https://127.0.0.1:PORT/convert" }
+"#;
+
+#[test]
+#[ignore = "needs the control plane"]
+fn a_list_that_fails_makes_its_databases_unknown_and_ends_no_command() {
+    let plane = ControlPlane::start(Options::default());
+    let cluster = plane.cluster();
+    fill(&cluster);
+    for (ordinal, zone) in ["a", "b", "c"].into_iter().enumerate() {
+        let member = pod("shop", &format!("moco-carts-{ordinal}"))
+            .label("app.kubernetes.io/name", "mysql")
+            .label("app.kubernetes.io/created-by", "moco")
+            .label("app.kubernetes.io/instance", "carts")
+            .spec("nodeName", json!(zone));
+        cluster.create(&member.build());
+    }
+    cluster.report_ready("shop", "moco-carts");
+    // The object cannot be created while the webhook is down.
+    cluster.apply(UNCONVERTIBLE.split("  conversion:").next().unwrap());
+    cluster.wait_until_served(MOCO);
+    cluster.apply(
+        "{apiVersion: moco.cybozu.com/v1beta1, kind: MySQLCluster, \
+         metadata: {name: carts, namespace: shop}}",
+    );
+    cluster.apply(&UNCONVERTIBLE.replace("PORT", &free_port().to_string()));
+
+    let kubeconfig = plane.kubeconfig(ADMIN);
+    let ask = |line: &str| {
+        run(line, &["--request-timeout=5s", "--kubeconfig", kubeconfig.to_str().unwrap()])
+    };
+    let cause = "the API server failed to list mysqlclusters.moco.cybozu.com";
+    let dump = wait_for("the list to fail", SOON, || {
+        Some(ask("dump")).filter(|it| it.stderr.contains(cause))
+    });
+    let dump = saved(&dump.stdout);
+    for audit in [ask("audit --fail-on unknown"), run("audit --fail-on unknown", &[&dump])] {
+        audit.exits(1).warns(cause).says("✓ shop/ledger").says("! shop/carts");
+    }
+    ask("audit").exits(0);
+    ask("what-if drain a").says("It is not known whether shop/carts would stop");
+    ask("assumptions shop/carts").says(cause).says("The cluster lacks the CRDs");
+    for line in ["why", "fix carts", "plan", "plan --apply --yes", "check"] {
+        ask(line).warns(cause);
+    }
+    let more = saved(&set("more", "etcd:3", "abc").manifest().to_string());
+    for question in ["lose host=a", "upgrade", &format!("add {more}")] {
+        ask(&format!("what-if {question}")).mentions(cause);
+    }
+
+    install(&cluster);
+    ask("assumptions shop/carts").omits("CRDs");
 }

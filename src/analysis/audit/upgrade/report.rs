@@ -36,6 +36,8 @@ pub(crate) struct UpgradeReport {
     /// The databases that keep serving according to their quorum rule, although a fact behind that
     /// rule is unknown. The value names that fact.
     pub unknown: BTreeMap<String, String>,
+    /// The databases that lose a member while their health is not green, each with that health.
+    pub unhealthy: BTreeMap<String, String>,
     pub unknown_returns: BTreeMap<String, String>,
     /// The databases from manifests whose operators may create PodDisruptionBudgets that Quorate
     /// does not know.

@@ -215,6 +215,7 @@ fn add_stops(
     report: &mut UpgradeReport,
 ) {
     report.unknown_returns.extend(drain.unknown_returns.clone());
+    report.unhealthy.extend(drain.unhealthy.clone());
     for group in groups {
         let name = group.key.to_string();
         let stops = drain.stops.contains(&name) || drain.interrupted.contains(&name);

@@ -73,7 +73,7 @@ impl Autoscalers {
 
         let [deployments, pools, claims, _] = ResourceKind::of_autoscalers();
         let kinds = [deployments, pools, claims].into();
-        for served in discovery::find(client, &kinds).await.unwrap_or_default() {
+        for served in discovery::find(client, &kinds).await.unwrap_or_default().served {
             for pool in list(client, &served.path).await.unwrap_or_default() {
                 let is_scaled = pool["metadata"]["annotations"][MAX_SIZE].is_string();
                 found.has_machine_deployments |= is_scaled;
