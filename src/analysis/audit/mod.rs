@@ -141,14 +141,8 @@ pub(crate) fn audit_for(
     let mut health = MapHealth::of(view, groups);
     let mut unknown_databases = unknown_databases(view, &domains, groups);
     findings.note_under_way(&mut health, &mut unknown_databases);
-    let mut reports = Vec::new();
-    for group in groups {
-        let spread = guarantees::spread(view, &domains, findings.remedies(), group);
-        let found = guarantees::misplaced_volumes(view, group, &spread)
-            .or_else(|| guarantees::finding(findings.remedies(), group, &spread));
-        found.into_iter().for_each(|one| findings.add(one));
-        reports.push(GroupReport { spread, ..GroupReport::of(view, group) });
-    }
+    let reports = groups.iter().map(|group| report_on(view, &domains, group, &mut findings));
+    let reports = Vec::from_iter(reports);
     let of_operators = promoters::findings(&domains, groups, findings.remedies());
     of_operators.into_iter().for_each(|one| findings.add(one));
     // Do not report piled-up primaries for manifests. Their pods are deliberately placed in the
@@ -197,6 +191,20 @@ pub(crate) fn audit_for(
         has_crds: view.snapshot().gaps.has_crds,
         health,
     })
+}
+
+/// Also adds the finding about what guarantees the spread of the group.
+fn report_on(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    group: &GroupStanding<'_>,
+    findings: &mut Findings<'_>,
+) -> GroupReport {
+    let spread = guarantees::spread(view, domains, findings.remedies(), group);
+    let found = guarantees::misplaced_volumes(view, group, &spread)
+        .or_else(|| guarantees::finding(findings.remedies(), group, &spread));
+    found.into_iter().for_each(|one| findings.add(one));
+    GroupReport { spread, ..GroupReport::of(view, group) }
 }
 
 /// Moves the findings about missing or failed members to the front if their database is down now.

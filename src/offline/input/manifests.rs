@@ -348,7 +348,9 @@ impl Reader<'_> {
         let matters = is_policy(document) || self.has_members(document) || hides_kinds(document);
         let may_be_broken = !(self.is_strict || is_policy(document));
         let is_skipped = self.is_in_folder && (document.is_template() || may_be_broken);
-        if is_broken || (matters && !is_skipped) {
+        // Without its budget, a forecast would be too good.
+        let is_budget = kind == "PodDisruptionBudget" && !is_in_chart && !document.is_template();
+        if is_broken || is_budget || (matters && !is_skipped) {
             return Err(error);
         }
 

@@ -6,7 +6,7 @@ mod lives;
 use serde_json::json;
 
 use self::lives::{Database, Kind, Stage, ago, cluster};
-use crate::audit::folders::{DATABASE, WEB};
+use crate::audit::folders::{BUDGET, DATABASE, WEB};
 use crate::command::{Answer, Dump, refused, run, saved, saved_folder};
 
 const CHART: &str = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\n\
@@ -92,6 +92,13 @@ fn an_input_of_which_nothing_was_judged_fails() {
     audit(&[("release.yaml", CHART)]).exits(1).says("Exit code 1 for an input of which nothing");
     audit(&[("release.yaml", CHART), ("pg.yaml", DATABASE)]).exits(0);
     audit(&[("web.yaml", WEB)]).exits(0).says("Found no databases");
+}
+
+#[test]
+fn a_forecast_does_not_pass_without_a_budget_that_has_a_mistake() {
+    let budget = BUDGET.replace("minAvailable: 1", "minAvailable: [1]");
+    let folder = saved_folder(&[("pg.yaml", DATABASE), ("budget.yaml", &budget)]);
+    refused("what-if upgrade --example-hosts", &[&folder]).says("minAvailable");
 }
 
 #[test]
