@@ -59,10 +59,7 @@ pub(super) fn derive_workloads(
         let found = by_name.get(&id).zip(by_namespace.get(&*resource.metadata.namespace));
         let Some((object, beside)) = found else { continue };
 
-        let mut all = members(&resource.group, object, beside);
-        if is_off(resource, &objects.gaps) {
-            all.iter_mut().for_each(|members| members.replicas = 0.into());
-        }
+        let all = wanted_members(resource, object, beside, &objects.gaps);
         let warnings = all.iter().flat_map(|members| &members.warning);
         objects.mistakes.extend(warnings.map(|text| format!("{}: {text}", name(resource))));
         let overlay = objects.gaps.overlaid.get(&name(resource));
@@ -102,6 +99,20 @@ pub(super) fn derive_workloads(
         remove_broken(objects, broken);
     }
     Ok(())
+}
+
+/// The sets of a resource that is switched off stay, without pods, to replace those of a cluster.
+fn wanted_members(
+    resource: &CustomResource,
+    object: &Value,
+    beside: &[&Value],
+    gaps: &InputGaps,
+) -> Vec<Members> {
+    let mut all = members(&resource.group, object, beside);
+    if is_off(resource, gaps) {
+        all.iter_mut().for_each(|members| members.replicas = 0.into());
+    }
+    all
 }
 
 /// The derived sets that are not among `others` yet, which has the uid of each. An application can

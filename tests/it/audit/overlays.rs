@@ -49,6 +49,7 @@ fn a_database_that_an_overlay_changes_has_no_check_mark() {
         &[("small/kustomization.yaml", &on_base("commonAnnotations: {cnpg.io/hibernation: on}"))],
         &[("small/kustomization.yaml", of_policy), ("base/policy.yaml", POLICY)],
         &[
+            ("dev/kustomization.yaml", &on_base("namespace: prod")),
             ("prod/kustomization.yaml", "resources: [../base, policy.yaml]\nnamespace: prod"),
             ("prod/policy.yaml", POLICY),
         ],

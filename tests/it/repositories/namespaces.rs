@@ -295,7 +295,7 @@ fn a_line_of_an_accept_file_with_an_old_namespace_is_reported_with_the_new_one()
     let single = DATABASE.replace('3', "1");
     let folder =
         saved_folder(&[("db/pg.yaml", &single), ("a.yaml", &application("path: db", "shop"))]);
-    for question in ["audit --fail-on blocked", "what-if upgrade", "what-if drain 1"] {
+    for question in ["audit --fail-on fragile", "what-if upgrade", "what-if drain 1"] {
         let ask = |lines: &str| {
             run(
                 question,
