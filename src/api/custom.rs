@@ -124,11 +124,6 @@ impl CustomResource {
         self.value(path) == Some(&Value::Bool(true))
     }
 
-    /// Whether it is being deleted, or tells its operator to run no pods.
-    pub(crate) fn is_off(&self) -> bool {
-        self.metadata.deletion_timestamp.is_some() || operators::is_switched_off(&self.spec)
-    }
-
     /// Whether its operator has been told to leave it alone.
     pub(crate) fn is_paused(&self) -> bool {
         let annotation = |key: &str| self.metadata.annotations.get(key).map(Str::as_str);

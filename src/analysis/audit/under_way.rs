@@ -57,11 +57,12 @@ impl UnderWay {
         let set_up = view.snapshot().set_up(&group.key, &group.pods, &group.definition, is_down)?;
         // Two rebuilt members of three look like the growth of one, and are a real outage.
         let has_stopped = group.is_down() || group.gaps.contains(&Gap::NoPrimary);
-        (set_up == SetUp::Installation || !has_stopped).then_some(Self::SetUp(set_up))
+        (set_up != SetUp::Growth || !has_stopped).then_some(Self::SetUp(set_up))
     }
 
     pub(super) fn cause(self) -> &'static str {
         match self {
+            Self::SetUp(SetUp::NoDataYet) => "no member has a node or a volume yet",
             Self::SetUp(SetUp::Installation) => "the first members are still starting",
             Self::SetUp(SetUp::Growth) => "new members are still joining",
             Self::Switchover => "a switchover is under way",
@@ -70,31 +71,45 @@ impl UnderWay {
     }
 
     pub(super) fn finding(self, view: &View<'_>, group: &GroupStanding<'_>) -> Finding {
-        let title = format!("{} cannot be judged yet", words::name(view.snapshot(), &group.key));
+        let name = words::name(view.snapshot(), &group.key);
+        let (effect, title, text) = match self {
+            Self::SetUp(SetUp::NoDataYet) => (
+                Effect::NotStarted,
+                format!("{name} has not started yet"),
+                "find out what it waits for",
+            ),
+            _ => (
+                Effect::NotKnown,
+                format!("{name} cannot be judged yet"),
+                "repeat the audit when that has ended",
+            ),
+        };
         let why = Command::quorate("why").operand(group.key.database());
-        let remedy = Step::inspect("repeat the audit when that has ended", why).into();
         let finding = Finding::about(group, Severity::Medium, FindingKind::UnderWay);
-        Finding { remedy, ..finding.saying(&title, self.cause(), "") }
-            .in_short(Gist::new(Effect::NotKnown).because(self.cause()))
+        Finding {
+            remedy: Step::inspect(text, why).into(),
+            ..finding.saying(&title, self.cause(), "")
+        }
+        .in_short(Gist::new(effect).because(self.cause()))
     }
 }
 
 /// Whether the operator hands the role of the primary to a member that works. The old primary
-/// restarts for that, so it alone may be not ready.
+/// restarts for that, so one other member may be not ready.
 fn is_switching_over(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
     let snapshot = view.snapshot();
     let Some(switchover) = snapshot.groups().switchover(&group.key, &group.definition) else {
         return false;
     };
-    let is_in_order = |pod: &PodInfo| match group.availability.down.get(&pod.uid) {
+    let down = &group.availability.down;
+    let is_in_order = |pod: &PodInfo| match down.get(&pod.uid) {
         None => true,
-        Some(DownReason::NotReady) => {
-            pod.key.name == switchover.from && pod.start_failure.is_none()
-        }
+        Some(DownReason::NotReady) => pod.key.name != switchover.to && pod.start_failure.is_none(),
         Some(_) => false,
     };
     switchover.since.is_none_or(|since| snapshot.time <= later(since, SWITCHOVER_MAX))
         && group.placed >= group.size
+        && down.len() <= 1
         && group.pods.voters().any(|member| member.pod.key.name == switchover.to)
         && group.pods.voters().all(|member| is_in_order(&member.pod))
 }

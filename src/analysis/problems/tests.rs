@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::analysis::audit::{AuditQuestion, audit};
+use crate::analysis::audit::{AuditQuestion, FindingKind, audit};
 use crate::analysis::gist::Effect;
 use crate::api::{Format, Objects, decode};
 use crate::framework::Framework;
@@ -200,11 +200,14 @@ fn the_series_agree_with_the_audit_in_all_dumps() {
                 words.filter(|it| kinds.contains(&it[0])).map(|it| it[1].to_owned()),
             )
         };
-        let audited = audited(&objects);
+        let (audited, under_way) = audited(&objects);
         let [down, may_be_down, at_risk, unknown] =
             [Effect::Down, Effect::MayBeDown, Effect::Stops, Effect::NotKnown]
                 .map(|effect| audited.get(&effect).cloned().unwrap_or_default());
         let [outages, risks] = [&["down", "not_started"][..], &["at_risk"]].map(having);
+        // The audit waits for a change that is under way, as the alerts do with their timers.
+        let [outages, risks, down, at_risk] =
+            [outages, risks, down, at_risk].map(|it| &it - &under_way);
         // An outage stands for the risks that it explains, and a doubt raises no alert.
         let excused = &(&outages | &having(&["no_primary"])) | &unknown;
         if &outages - &may_be_down != &down - &may_be_down
@@ -217,8 +220,8 @@ fn the_series_agree_with_the_audit_in_all_dumps() {
     assert!(dumps > 200 && wrong.is_empty(), "{dumps}: {wrong:#?}");
 }
 
-/// The databases by what the findings of the audit say about them.
-fn audited(objects: &Objects) -> BTreeMap<Effect, BTreeSet<String>> {
+/// The databases by what the findings of the audit say about them, and those that are changing.
+fn audited(objects: &Objects) -> (BTreeMap<Effect, BTreeSet<String>>, BTreeSet<String>) {
     let snapshot = Snapshot::from_objects(objects, Some(built_in_catalogue()));
     let registry = crate::plugins::registry();
     let settings = PlacerSettings::read(None, &registry).unwrap().with(Placer::Parity).unwrap();
@@ -235,7 +238,10 @@ fn audited(objects: &Objects) -> BTreeMap<Effect, BTreeSet<String>> {
         seed: 0,
     };
     let mut found: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
-    for gist in audit(&question).unwrap().findings.into_iter().map(|finding| finding.gist) {
+    let findings = audit(&question).unwrap().findings;
+    let under_way = findings.iter().filter(|it| it.kind == FindingKind::UnderWay);
+    let under_way = under_way.flat_map(|it| it.gist.databases.clone()).collect();
+    for gist in findings.into_iter().map(|finding| finding.gist) {
         let effect = match gist.effect {
             Effect::NotStarted => Effect::MayBeDown,
             Effect::OneFromStopping | Effect::BecomesReadOnly | Effect::BecomesUnreachable => {
@@ -245,5 +251,5 @@ fn audited(objects: &Objects) -> BTreeMap<Effect, BTreeSet<String>> {
         };
         found.entry(effect).or_default().extend(gist.databases);
     }
-    found
+    (found, under_way)
 }

@@ -213,20 +213,24 @@ impl<'a> Reading<'a> {
     }
 }
 
-/// A planned change of the primary that the operator has begun, between the pods with these names.
+/// A planned change of the primary that the operator has begun.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Switchover<'a> {
-    pub from: &'a str,
+    /// The name of the new primary's pod.
     pub to: &'a str,
     pub since: Option<Timestamp>,
 }
 
 /// Whether the user has told the operator to run no pods, as for a Ceph outside the cluster.
 pub(crate) fn is_switched_off(spec: &Value) -> bool {
-    let shards = list(&spec["shardings"]).map(|it| &it["template"]);
-    let mut components = list(&spec["componentSpecs"]).chain(shards).chain([spec]);
+    components(spec).any(is_stopped) || is_off_as_a_whole(spec)
+}
+
+/// The same, unless only some components of KubeBlocks are stopped, and the others should serve.
+pub(crate) fn is_off_as_a_whole(spec: &Value) -> bool {
     let is_suspended = |it: &Value| it["suspendAction"]["suspendStatefulSet"] == true;
-    components.any(|it| it["stop"] == true || it["stopped"] == true)
+    is_stopped(spec)
+        || (components(spec).next().is_some() && components(spec).all(is_stopped))
         || [spec, &spec["pd"], &spec["tikv"]].into_iter().any(is_suspended)
         // In old dumps, a standby has another doubt, also if it is shut down.
         || spec["shutdown"] == true
@@ -235,6 +239,14 @@ pub(crate) fn is_switched_off(spec: &Value) -> bool {
         || spec[FIELD]["isOff"] == true
         // Dumps and recordings up to 1fad79d4 have only these words.
         || ["it hibernates", "it is shut down"].contains(&text(&spec[FIELD]["doubt"]))
+}
+
+fn components(spec: &Value) -> impl Iterator<Item = &Value> {
+    list(&spec["componentSpecs"]).chain(list(&spec["shardings"]).map(|it| &it["template"]))
+}
+
+fn is_stopped(component: &Value) -> bool {
+    component["stop"] == true || component["stopped"] == true
 }
 
 /// Copies into the kept spec whether the status names a primary, as that of CloudNativePG does from

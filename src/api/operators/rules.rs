@@ -12,8 +12,9 @@ const STANDBY: &str = "it follows another cluster, and takes no writes";
 /// These two switch a database off. Test them first, because only one doubt is stored.
 pub(super) const HIBERNATES: &str = "it hibernates";
 pub(super) const SHUT_DOWN: &str = "it is shut down";
-/// `PhaseFailOver` in api/v1/cluster_types.go of CloudNativePG.
+/// `PhaseFailOver` and `PhaseSwitchover` in api/v1/cluster_types.go of CloudNativePG.
 const FAILOVER_PHASE: &str = "Failing over";
+const SWITCHOVER_PHASE: &str = "Switchover in progress";
 const GALERA_VOTES: &str = "its configuration changes the votes of Galera";
 const NEVER_LEADS: &str = "a member with priority 0 cannot become the primary";
 /// MongoDB allows no more.
@@ -84,9 +85,11 @@ pub(super) fn cloudnative_pg(Resource { meta, spec, status, reading }: &mut Reso
         reading["fenced"] = list(&fenced).filter(|name| name.is_string()).cloned().collect();
     }
     let [from, to] = primaries.map(text);
-    if !from.is_empty() && !to.is_empty() && from != to && status["phase"] != FAILOVER_PHASE {
+    let is_asked = !from.is_empty() && from != to && status["phase"] != FAILOVER_PHASE;
+    // Both fields name the new primary some seconds before its pod gets the label.
+    if !to.is_empty() && (is_asked || status["phase"] == SWITCHOVER_PHASE) {
         let since = text(&status["targetPrimaryTimestamp"]).parse().ok();
-        reading["switchover"] = json!(Switchover { from, to, since });
+        reading["switchover"] = json!(Switchover { to, since });
     }
     let is_by_domain = has_others("podFailureDomainKeys") || has_others("nodeFailureDomainKeys");
     first([

@@ -14,7 +14,7 @@ use super::replica_sets::ReplicaSet;
 use super::workloads::{Shortfall, Workloads, reference_to};
 use super::{Group, SizeSource};
 use crate::api::operators::counts::counts;
-use crate::api::operators::{OwnPods, has_run};
+use crate::api::operators::{OwnPods, has_run, is_switched_off};
 use crate::api::{CustomResource, OwnerReference};
 use crate::groups::{
     Applies, Definition, GroupKey, MEMBERS_MAX, MemberCandidate, Membership, Software,
@@ -281,9 +281,10 @@ impl<'a> Search<'a> {
     ) -> Option<(&'a Arc<Definition>, Option<u32>)> {
         let asked = self.snapshot.groups.catalogue()?.asked_by(it);
         let asked = asked.filter(|(_, size)| *size != Some(0))?;
+        let is_off = it.metadata.deletion_timestamp.is_some() || is_switched_off(&it.spec);
         let unjudged = &self.snapshot.gaps.resources;
         let is_manifest = !unjudged.is_empty() && unjudged.contains(&format!("{} {key}", it.kind));
-        (!it.is_off() && !is_manifest).then_some(asked)
+        (!is_off && !is_manifest).then_some(asked)
     }
 
     /// `new.size` is the number of absent members here.

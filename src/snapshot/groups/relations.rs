@@ -7,7 +7,7 @@ use super::{Group, Groups};
 use crate::api::OwnerReference;
 use crate::api::coordinators::{Coordinator, coordinators, names_coordinator};
 use crate::api::health::IllHealth;
-use crate::api::operators::Switchover;
+use crate::api::operators::{Switchover, is_off_as_a_whole};
 use crate::groups::{
     Address, Applies, Backend, Definition, GroupKey, InContainer, REDIS_CLUSTER, Rule, SENTINELS,
     Seat, Vacancy,
@@ -278,7 +278,10 @@ impl Groups {
         owners.filter(|owner| owner.is_custom()).any(|owner| {
             let namesakes =
                 self.custom_resources(&PodKey::new(key.namespace.clone(), owner.name.clone()));
-            namesakes.iter().any(|it| it.kind == owner.kind && it.is_off())
+            namesakes.iter().any(|it| {
+                it.kind == owner.kind
+                    && (it.metadata.deletion_timestamp.is_some() || is_off_as_a_whole(&it.spec))
+            })
         })
     }
 

@@ -19,6 +19,8 @@ const PROGRESS_WITHIN: Duration = Duration::from_secs(15 * 60);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SetUp {
+    /// Its first claims still wait for their volumes.
+    NoDataYet,
     /// The database itself is new.
     Installation,
     /// Its old members work, and new ones are joining.
@@ -40,7 +42,7 @@ impl Snapshot {
         }
         let voters = self.voters(key, group);
         if self.has_no_data_yet(key, group, &voters) {
-            return Some(SetUp::Installation);
+            return Some(SetUp::NoDataYet);
         }
 
         let is_lacking = |it: &Voter<'_>| !it.has_node || it.pod.is_none_or(|pod| is_down(pod));
@@ -80,11 +82,15 @@ impl Snapshot {
         let is_first =
             |claim: &PodKey| !self.volumes.has_or_had_volume(claim) || self.is_new_claim(claim);
         let is_starting = |pod: &PodInfo| match voter.has_node {
-            true => pod.was_never_ready() && self.is_recent(pod.creation_time()),
+            true => pod.was_never_ready(),
             false => pod.unscheduled.is_none(),
         };
         voter.claims.iter().all(is_first)
-            && voter.pod.is_none_or(|pod| pod.start_failure.is_none() && is_starting(pod))
+            && voter.pod.is_none_or(|pod| {
+                self.is_recent(pod.creation_time())
+                    && pod.start_failure.is_none()
+                    && is_starting(pod)
+            })
     }
 
     fn has_known_claims(&self, voter: &Voter<'_>) -> bool {

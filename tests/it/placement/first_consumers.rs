@@ -58,5 +58,5 @@ fn an_instance_that_joins_without_a_job_keeps_away_from_the_others_too() {
     let zones: Vec<char> = zones_in(&dump).into_values().collect();
     assert!(matches!(zones[..], ['a' | 'c']), "the first member is in zone b: {zones:?}");
     // A guess would spread the pods too, so check that the preset has found both.
-    assert_eq!(dump.finding("underWay")["group"], "team-a/orders/instances");
+    assert_eq!(dump.finding("membersMissing")["group"], "team-a/orders/instances");
 }
