@@ -6,7 +6,7 @@ use crate::analysis::audit::{Finding, FindingKind, Severity};
 use crate::analysis::gist::{Gist, Subject};
 use crate::analysis::words::{Names, database};
 use crate::model::Place;
-use crate::steps::{Command, Label, Step};
+use crate::steps::{Action, Command, Label, Step};
 
 #[derive(Clone)]
 pub(super) struct Entry {
@@ -102,6 +102,11 @@ impl Entry {
         }
         let outline = Card::untitled().fix(Label::Fix, &self.steps, Depth::Outline, call);
         outline.command(Label::More, self.details.clone())
+    }
+
+    /// Whether its advice only repeats the question for the environments that may change it.
+    pub(super) fn asks_each_environment(&self) -> bool {
+        !self.changed_by.is_empty() && self.steps.iter().all(|step| step.action == Action::Inspect)
     }
 
     /// The names that the effect is said of.

@@ -338,7 +338,9 @@ impl<'a> Topic<'a> {
             let example = has_risk.unwrap_or(&way[0]);
             let same = way.iter().filter(|entry| fix_words(entry) == fix_words(example));
             let same = Self { entries: same.copied().collect() };
-            let own = same.entries.iter().filter(|entry| entry.object == example.object);
+            // The answer for one environment is no example of that for the others.
+            let own = same.entries.iter();
+            let own = own.filter(|it| it.object == example.object || it.asks_each_environment());
             let lines = united(own.map(|entry| entry.outline(call).only(&words)));
             let names = all_of(same.entries.iter().map(|it| &it.name).unique(), TITLED_MAX);
             card.then(&match same.objects() {

@@ -112,7 +112,7 @@ fn only_a_patch_or_a_copy_that_matters_makes_a_database_unknown_and_is_named() {
 fn a_drain_hangs_if_it_does_with_each_copy() {
     let single = DATABASE.replace("instances: 3", "instances: 1");
     let other = format!("{single}  postgresql: {{parameters: {{work_mem: 8MB}}}}\n");
-    for (copy, outcome) in [(&*other, "hangs"), (DATABASE, "finishes")] {
+    for (copy, outcome) in [(&*other, "hangs"), (DATABASE, "mayHang")] {
         let folder = saved_folder(&[("east/pg.yaml", &single), ("west/pg.yaml", copy)]);
         assert_eq!(json("what-if upgrade a1", &[&folder])["outcome"], outcome);
     }

@@ -115,6 +115,9 @@ impl Doubts<'_> {
             let beside = Vec::from_iter(beside.map(|copy| copy.place.clone()));
             let first = budget.beside.get_or_insert_with(|| beside.clone());
             budget.doubt.is_altered |= beside.is_empty() || *first != beside || !is_played;
+            // No environment of the workload has this budget, so checking each would miss it.
+            let is_outside = |copy| self.environments.having(roots, copy).is_empty();
+            budget.doubt.is_lasting |= !roots.is_empty() && copies.0.iter().all(is_outside);
             budget.is_needed |= is_played;
             budget.is_apart |= !is_played;
             if !are_alike {
