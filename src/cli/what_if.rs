@@ -19,6 +19,7 @@ use super::terminal::screen;
 use super::{Format, fail_on, preset_files};
 use crate::analysis::audit::{DrainGate, Failure, drain};
 use crate::analysis::extenders::forget_managed_resources;
+use crate::analysis::warnings::ignores_new_policy;
 use crate::api::Node;
 use crate::framework::Registry;
 use crate::model::{NodeNames, Selector, Str};
@@ -134,11 +135,12 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let pods = objects.pods.iter().filter(|pod| names.contains(&pod.spec.node_name));
     let copy = (pods.count() > VARIED_PODS_MAX).then(|| copy_of(&mut cluster));
 
+    let ignores_policy = ignores_new_policy(&cluster.objects);
     let (report, obstacles) = ask_about(&args.scope, cluster, accepted, |question| {
         let quorate = args.scope.profile(args.config.as_ref(), question.view)?;
         Ok(drain(question, Some(&quorate), &nodes, copy)?)
     })?;
-    let failure = Failure::of_obstacles(&obstacles, gates);
+    let failure = Failure::of_obstacles(&obstacles, gates).with_policy(ignores_policy, gates);
     let text = || drain_text(&report, &failure, caveat, args.verbose, &call, &screen());
     args.output.print(&Versioned { schema: DRAIN_SCHEMA, report: &report }, text)?;
     Ok(fail_on::exit_code(&failure))

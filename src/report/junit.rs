@@ -49,9 +49,10 @@ pub(crate) fn junit(report: &AuditReport, gates: &[Gate]) -> Result<String, Erro
         let doubt = notes
             .iter()
             .copied()
-            .find(|finding| failures.is_empty() && matches(&[Gate::Down, Gate::Unknown], finding))
+            .find(|finding| matches(&[Gate::Down, Gate::Unknown], finding))
             .map(|finding| &*finding.text);
-        let skipped = accepted.get(&group).copied().or(doubt);
+        let skipped =
+            if failures.is_empty() { accepted.get(&group).copied().or(doubt) } else { None };
         Test { namespace, name, failures, notes, skipped }
     };
     let databases = report.groups.iter().map(|group| {

@@ -177,7 +177,9 @@ fn a_repository_keeps_its_secrets() {
 #[test]
 fn malformed_objects_of_a_folder_keep_their_secrets() {
     let mut files = vec![("good.yaml".to_owned(), manifests().iter().join("\n---\n"))];
-    let others = manifests().into_iter().filter(|it| it["kind"] != "PlacementPolicy");
+    let ends_command =
+        |it: &Value| it["kind"] == "PlacementPolicy" || it["kind"] == "PodDisruptionBudget";
+    let others = manifests().into_iter().filter(|it| !ends_command(it));
     let broken = others.flat_map(|it| malformed(&it)).enumerate().step_by(7);
     files.extend(broken.map(|it| (format!("{}.json", it.0), renamed(it).to_string())));
     let files = Vec::from_iter(files.iter().map(|(name, text)| (&**name, &**text)));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::report::{Accepted, Finding};
 use crate::api::{ACCEPT, CustomResource, Object, StatefulSet};
 use crate::model::{PodKey, Str};
-use crate::placement::GroupStanding;
+use crate::placement::{GroupStanding, MapHealth};
 use crate::snapshot::Snapshot;
 
 /// The databases whose findings users have accepted, each with the reason that they gave.
@@ -40,6 +40,15 @@ impl Acceptances {
 
     /// Returns the reason why users have accepted the findings about this group, if they have.
     pub(crate) fn reason(&self, snapshot: &Snapshot, group: &GroupStanding<'_>) -> Option<&Str> {
+        self.find(snapshot, group, true)
+    }
+
+    fn find(
+        &self,
+        snapshot: &Snapshot,
+        group: &GroupStanding<'_>,
+        with_annotations: bool,
+    ) -> Option<&Str> {
         let key = &group.key;
         let cluster = key.database();
         let pooler = key.part.starts_with("pooler/").then(|| format!("{cluster}/pooler"));
@@ -63,26 +72,32 @@ impl Acceptances {
             };
             owners.into_iter().find_map(|owner| {
                 let named = if is_by_image { of_set(&owner.name) } else { None };
-                annotation(&owner.kind, &owner.name).or(named)
+                if with_annotations {
+                    annotation(&owner.kind, &owner.name).or(named)
+                } else {
+                    named
+                }
             })
         })
     }
 
-    /// Removes the accepted findings from `findings`, and returns them with their reasons.
+    /// Removes the accepted findings from `findings`, and returns them with their reasons. As in
+    /// the alerts, an annotation accepts no outage: it was written long before, for a weakness.
     pub(super) fn take(
         &self,
         snapshot: &Snapshot,
         groups: &[GroupStanding<'_>],
+        health: &MapHealth,
         findings: &mut Vec<Finding>,
     ) -> Vec<Accepted> {
         if self.named.is_empty() && self.annotated.is_empty() {
             return Vec::new();
         }
-        let reasons = groups
-            .iter()
-            .filter_map(|group| Some((group.key.to_string(), self.reason(snapshot, group)?)));
-        let reasons: BTreeMap<String, &Str> = reasons.collect();
-        let reason = |finding: &Finding| reasons.get(finding.group.as_ref()?).copied().cloned();
+        let by_name = BTreeMap::from_iter(groups.iter().map(|it| (it.key.to_string(), it)));
+        let reason = |finding: &Finding| {
+            let group = by_name.get(finding.group.as_ref()?)?;
+            self.find(snapshot, group, !finding.is_outage(health)).cloned()
+        };
         let accepted = findings.extract_if(.., |finding| reason(finding).is_some());
         let accepted: Vec<Finding> = accepted.collect();
         let accepted = accepted.into_iter();

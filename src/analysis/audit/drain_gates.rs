@@ -1,6 +1,7 @@
 //! Which results of a drain or an upgrade fail a CI job.
 
 use super::Failure;
+use super::failure::IGNORED_POLICY;
 use super::upgrade::{Kind, LOST_DATA, Obstacle, UpgradeReport};
 
 /// A reason for a drain or an upgrade to fail a job.
@@ -70,6 +71,14 @@ impl Failure {
         let failing = obstacles.into_iter().filter(|it| gates.iter().any(|gate| gate.fails(it)));
         failing.for_each(|obstacle| failure.add_obstacle(obstacle));
         failure
+    }
+
+    /// The ignored policy may be stricter than all that the forecast has checked.
+    pub(crate) fn with_policy(mut self, is_ignored: bool, gates: &[DrainGate]) -> Self {
+        if is_ignored && !gates.contains(&DrainGate::None) {
+            self.add(IGNORED_POLICY, "", None);
+        }
+        self
     }
 
     fn add_obstacle(&mut self, obstacle: &Obstacle) {

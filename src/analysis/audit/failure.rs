@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+pub(super) const IGNORED_POLICY: &str = "an ignored policy";
+
 /// Empty if the command succeeds.
 #[derive(Clone, Debug, Default)]
 pub struct Failure {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::failure::IGNORED_POLICY;
 use super::kinds::{FindingKind, Gate};
 use super::remedies::Remedies;
 use super::report::{AuditReport, Finding, Severity};
@@ -35,10 +36,7 @@ impl Gate {
         }
         match self {
             Self::Risk => finding.takes_quorum,
-            Self::Down => {
-                finding.severity == Severity::Critical
-                    && finding.group.iter().any(|group| report.health.is_down(group))
-            }
+            Self::Down => finding.is_outage(&report.health),
             _ => false,
         }
     }
@@ -51,7 +49,7 @@ impl Failure {
             let Some(gate) = gates.iter().find(|gate| gate.fails(report, finding)) else {
                 continue;
             };
-            let noun = if finding.kind.is_of_policy() { "an ignored policy" } else { gate.noun() };
+            let noun = if finding.kind.is_of_policy() { IGNORED_POLICY } else { gate.noun() };
             failure.add(noun, "", finding.group.as_deref().map(words::database));
         }
         failure
@@ -86,7 +84,12 @@ pub(crate) fn add_fragile(question: &AuditQuestion<'_>, map: &Map, report: &mut 
     let domains = FailureDomains::of(view, question.topology);
     let groups = ClusterStanding::of_namespace(view, &domains, question.namespace).groups;
     Remedies::new(question.presets, question.pods, view.snapshot()).locate(&groups, &mut findings);
-    report.accepted.extend(question.accepted.take(view.snapshot(), &groups, &mut findings));
+    report.accepted.extend(question.accepted.take(
+        view.snapshot(),
+        &groups,
+        &report.health,
+        &mut findings,
+    ));
     for finding in &findings {
         *report.summary.findings.entry(finding.severity).or_default() += 1;
     }

@@ -169,7 +169,7 @@ pub(crate) fn audit_for(
         keep_selected(&mut findings, &reports);
     }
     put_outages_first(&mut findings, &health);
-    let accepted = question.accepted.take(view.snapshot(), groups, &mut findings);
+    let accepted = question.accepted.take(view.snapshot(), groups, &health, &mut findings);
     Ok(AuditReport {
         schema: report::SCHEMA,
         summary: Summary::of(view, groups, &findings),

@@ -388,6 +388,12 @@ impl Finding {
         }
     }
 
+    /// Whether it says that a database is down, or has no primary.
+    pub(super) fn is_outage(&self, health: &MapHealth) -> bool {
+        let is_down = self.group.iter().any(|group| health.is_down(group));
+        self.kind == FindingKind::NoPrimary || (is_down && self.severity == Severity::Critical)
+    }
+
     pub(super) fn with_subject(self, subject: impl ToString) -> Self {
         Self { subject: subject.to_string(), ..self }
     }

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use super::{DrainArgs, Versioned, caveat_of};
 use crate::analysis::audit::upgrade::Upgrade;
 use crate::analysis::audit::{DrainGate, Failure};
+use crate::analysis::warnings::ignores_new_policy;
 use crate::cli::audit::{ask_selected, read_accepted};
 use crate::cli::cluster::{require_nodes, warn};
 use crate::cli::selection::Selection;
@@ -50,6 +51,7 @@ pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
         nodes.sort();
     }
 
+    let ignores_policy = ignores_new_policy(&cluster.objects);
     let report =
         ask_selected(scope, cluster, Selection::default(), accepted, |question, objects| {
             let quorate = &scope.profile(config.as_ref(), question.view)?;
@@ -63,7 +65,8 @@ pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
         let lasting = if lasting.is_empty() { "none" } else { &lasting };
         warn(format_args!("{nodes} may be rebooting, so only lasting obstacles count: {lasting}"));
     }
-    let failure = Failure::of_upgrade(&report, gates, is_excused);
+    let failure =
+        Failure::of_upgrade(&report, gates, is_excused).with_policy(ignores_policy, gates);
     let misses_loss = !gates.contains(&DrainGate::LostData)
         && !gates.contains(&DrainGate::None)
         && report.open_losses().next().is_some();

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::command::Dump;
+use crate::command::{Dump, saved};
 
 const GATES: &str = "audit --fail-on down,unknown";
 const NOW: &str = "2027-01-01T00:00:00Z";
@@ -113,8 +113,13 @@ fn a_database_without_pods_is_selected_and_accepted_like_any_other() {
     {
         dump.ask(&format!("audit --fail-on down --selector {selector}")).exits(code);
     }
-    let annotations = json!({"quorate.dev/accept": "a test"});
-    dump.set("pg", "metadata.annotations", annotations).ask("audit --fail-on down").exits(0);
+    dump.ask(&format!("audit --accept {}", saved("db/pg: a test"))).exits(0);
+
+    // Without its volume, the database is not known. An annotation accepts that, but no outage.
+    let annotated = dump.set("pg", "metadata.annotations", json!({"quorate.dev/accept": "a test"}));
+    annotated.ask("audit").exits(1);
+    let new = annotated.without(&["pg-1"]).set("pg", "status", json!({}));
+    assert_eq!(new.json("audit")["accepted"][0]["group"], "db/pg/instances");
 }
 
 #[test]

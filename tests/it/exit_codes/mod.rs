@@ -6,7 +6,7 @@ mod lives;
 use serde_json::json;
 
 use self::lives::{Database, Kind, Stage, ago, cluster};
-use crate::audit::folders::{BUDGET, DATABASE, WEB};
+use crate::audit::folders::{BUDGET, DATABASE, POLICY, WEB};
 use crate::command::{Answer, Dump, refused, run, saved, saved_folder};
 
 const CHART: &str = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\n\
@@ -102,6 +102,38 @@ fn a_forecast_does_not_pass_without_a_budget_that_has_a_mistake() {
 }
 
 #[test]
+fn a_forecast_fails_if_it_ignores_a_policy_of_a_file() {
+    let policy = saved(&format!("{POLICY}  rule: majorty\n"));
+    for command in ["what-if drain n1", "what-if upgrade"] {
+        let ask = |flags| run(&format!("{command} {flags}"), &[&case("healthy").file(), &policy]);
+        ask("").exits(1).says("Exit code 1 for an ignored policy");
+        ask("--fail-on none").exits(0);
+    }
+}
+
+#[test]
+fn an_annotation_accepts_a_weakness_but_no_later_outage() {
+    let annotated = |name| {
+        let accept = json!({"quorate.dev/accept": "known"});
+        case(name).with("Cluster", |it| it["metadata"]["annotations"] = accept.clone())
+    };
+    annotated("one-down").ask("audit").exits(0);
+    annotated("single").ask("what-if drain n1").exits(0).says("Accepted: db/wiki (known)");
+    for name in ["down", "no-primary"] {
+        annotated(name).ask("audit").exits(1);
+        annotated(name).ask("audit -o junit").exits(1).says("<failure").omits("<skipped");
+    }
+}
+
+#[test]
+fn a_database_without_any_volume_passes_and_says_that_it_has_not_started() {
+    let etcd = Database::new("etcd", Kind::Parallel("etcd"), &[0, 1, 2]);
+    let dump =
+        cluster(&[Database { stages: vec![Stage::Refused; 3], old: 0, minutes: 60, ..etcd }]);
+    dump.ask("audit").exits(0).says("shop/etcd has not started yet").omits("✓");
+}
+
+#[test]
 fn accepting_a_database_does_not_accept_the_loss_of_its_data() {
     let accept = saved("db/postgres: has one member");
     case("emptydir").ask(&format!("what-if drain n1 --accept {accept}")).exits(1);
@@ -149,6 +181,11 @@ fn only_a_switchover_under_way_excuses_a_missing_primary() {
         passes(dump.ask("audit"));
         passes(dump.clone().ready("pg-1", "False").ask("audit"));
         passes(run("audit", &[&saved(&dump.ask("dump").stdout)]));
+        passes(
+            switchover(size, "pg-2", 1, SWITCHING)
+                .set("pg", "status.currentPrimary", json!("pg-2"))
+                .ask("audit"),
+        );
         dump.ask("audit --fail-on unknown").exits(1);
 
         dump.ready("pg-2", "False").ask("audit").exits(1);
@@ -172,9 +209,13 @@ fn a_member_that_does_not_come_fails() {
         assert_eq!(joins(Stage::Starting, 60), 1, "{kind:?}");
         assert_eq!(joins(Stage::Crashing, 1), 1, "{kind:?}");
     }
-    for (stage, minutes, code) in
-        [(Stage::Absent, 60, 1), (Stage::Refused, 1, 1), (Stage::Filling, 300, 0)]
-    {
+    for (stage, minutes, code) in [
+        (Stage::Absent, 60, 1),
+        (Stage::Refused, 1, 1),
+        (Stage::Pending, 1, 0),
+        (Stage::Pending, 60, 1),
+        (Stage::Filling, 300, 0),
+    ] {
         assert_eq!(
             audit(Kind::CloudNativePg, 1, &[Stage::Ready, stage], minutes),
             code,
