@@ -77,6 +77,7 @@ pub(super) fn finding(
         // (`placement`). Otherwise, one more crash that stops the database would set `takes_quorum`
         // to false, and a CI check would pass just when things get worse.
         takes_quorum: (!is_stopped && is_at_risk(group))
+            || group.may_rest_on_one_domain(&replay.domains)
             || (is_short && group.established.is_none() && is_at_risk(placement)),
         ..Finding::about(group, severity, kind)
             .saying(&title, &facts.join(" "), &impact)

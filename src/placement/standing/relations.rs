@@ -3,11 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
+
 use super::GroupStanding;
 use crate::groups::{Backend, Engine, GroupKey};
 use crate::model::Str;
 use crate::placement::gaps::{lacks_example_node, no_pod};
-use crate::placement::{Census, FailureDomains, Gap, ZONE};
+use crate::placement::{Census, FailureDomains, Gap, LevelDomains, ZONE};
 use crate::snapshot::{Domain, Group, Member, NodeIndex, View};
 
 /// A database needs at most this many other groups, also indirectly.
@@ -89,6 +91,19 @@ impl GroupStanding<'_> {
             }
             Some(_) => false,
         }
+    }
+
+    /// Whether it may still serve without its assumed quorum, and one domain has all that is left.
+    pub(crate) fn may_rest_on_one_domain(&self, domains: &FailureDomains) -> bool {
+        let hosts = self.availability.up.by_host();
+        let has_all = |level: &LevelDomains| {
+            let mut own = hosts.keys().map(|node| level.domain(*node));
+            level.column.len() > 1 && own.all_equal_value().is_ok_and(|domain| domain.is_some())
+        };
+        matches!(self.doubt, Some(Gap::Quorum | Gap::Setting(_)))
+            && self.is_tolerant()
+            && self.is_down()
+            && domains.levels.iter().any(has_all)
     }
 
     /// How many units the group can lose now, if its doubt turns out well.

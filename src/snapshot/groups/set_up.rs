@@ -79,8 +79,11 @@ impl Snapshot {
 
     /// Whether nothing shows that the voter has served before, or is stuck.
     fn may_be_joining(&self, voter: &Voter<'_>) -> bool {
-        let is_first =
-            |claim: &PodKey| !self.volumes.has_or_had_volume(claim) || self.is_new_claim(claim);
+        // A StatefulSet creates the pod with its claims, so a volume without a pod has lost one.
+        let is_first = |claim: &PodKey| {
+            !self.volumes.has_or_had_volume(claim)
+                || (voter.pod.is_some() && self.is_new_claim(claim))
+        };
         let is_starting = |pod: &PodInfo| match voter.has_node {
             true => pod.was_never_ready(),
             false => pod.unscheduled.is_none(),

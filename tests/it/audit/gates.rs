@@ -40,7 +40,7 @@ fn failing(dump: &Dump) -> Vec<&'static str> {
     let fails = |line: &str| dump.ask(line).code == 1;
     let mut gates = vec!["risk", "placement", "down", "unknown"];
     gates.retain(|gate| fails(&format!("--fail-on {gate}")));
-    assert_eq!(fails("audit"), gates.contains(&"risk"), "risk is the default");
+    assert_eq!(fails("audit"), gates.contains(&"risk") || gates.contains(&"down"), "the default");
     gates
 }
 

@@ -29,12 +29,15 @@ const DATABASES_MAX: usize = 2;
 
 fn random_databases(chance: &mut ChaCha8Rng, is_spread: bool) -> Vec<Database> {
     let databases = (0..chance.random_range(1..=2)).map(|number| {
-        let size = *[1, 2, 3, 3, 5].choose(chance).unwrap();
+        let kind = *KINDS.choose(chance).unwrap();
+        // A queue has three copies, so no placement of five members survives the loss of a zone.
+        let most = if is_spread && kind == Kind::Parallel("rabbitmq") { 3 } else { 5 };
+        let size = most.min(*[1, 2, 3, 3, 5].choose(chance).unwrap());
         let first = chance.random_range(0..HOSTS);
         let host =
             |at| if is_spread { (first + at) % HOSTS } else { chance.random_range(0..HOSTS) };
         let hosts = Vec::from_iter((0..size).map(host));
-        Database::new(&format!("db{number}"), *KINDS.choose(chance).unwrap(), &hosts)
+        Database::new(&format!("db{number}"), kind, &hosts)
     });
     databases.collect()
 }
@@ -50,12 +53,12 @@ fn without_primary(dump: Dump) -> Dump {
 }
 
 /// Stops the members of each database one after the other, and takes its primary away on the way.
-fn check_stops(start: &Dump, chance: &mut ChaCha8Rng) -> Vec<String> {
+fn check_stops(start: &Dump, ways: &[Way], chance: &mut ChaCha8Rng) -> Vec<String> {
     let mut found = Vec::new();
     for (name, sets) in victims(start).into_iter().take(DATABASES_MAX) {
         let mut pods = Vec::from_iter(sets.into_iter().max_by_key(|it| it.len()).unwrap());
         pods.shuffle(chance);
-        let way = *[Way::Unready, Way::Pending, Way::Failed, Way::Deleted].choose(chance).unwrap();
+        let way = *ways.choose(chance).unwrap();
         let demotion = chance.random_range(0..=pods.len());
         let audit = |dump: &Dump| {
             Answer::or_refusal(&mut program("audit", &[&name, "--snapshot", &dump.file()]))
@@ -184,7 +187,9 @@ fn check_random_clusters(seeds: Range<u64>) {
     let found = seeds.flat_map(|seed| {
         let chance = &mut ChaCha8Rng::seed_from_u64(seed);
         let dump = with_budgets(&random_databases(chance, seed % 2 == 0));
-        let found = [check_stops(&dump, chance), check_budgets(&dump), check_ordinary_day(chance)];
+        let ways = &[Way::Unready, Way::Pending, Way::Failed, Way::Deleted];
+        let found =
+            [check_stops(&dump, ways, chance), check_budgets(&dump), check_ordinary_day(chance)];
         found.concat().into_iter().map(move |fault| format!("seed {seed}: {fault}"))
     });
     let found = Vec::from_iter(found);
@@ -214,7 +219,9 @@ fn worse_never_passes_in_any_test_dump() {
         if Answer::or_refusal(&mut program("audit --snapshot", &[&dump.file()])).code == 2 {
             continue;
         }
-        let faults = [check_stops(&dump, chance), check_budgets(&dump)].concat();
+        // Many dumps lack claims and workloads. Without its pods, their database looks new.
+        let ways = &[Way::Unready, Way::Pending];
+        let faults = [check_stops(&dump, ways, chance), check_budgets(&dump)].concat();
         found.extend(faults.into_iter().map(|fault| format!("{}: {fault}", name.display())));
         checked += 1;
     }
