@@ -166,7 +166,7 @@ impl Snapshot {
         voters.into_iter().partition(|_| is_new.next() == Some(true))
     }
 
-    fn claims_created(&self, voter: &Voter<'_>) -> Option<Timestamp> {
+    pub(super) fn claims_created(&self, voter: &Voter<'_>) -> Option<Timestamp> {
         voter.claims.iter().filter_map(|claim| self.volumes.claim(claim)?.created).min()
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::Group;
-use super::growth::Voter;
+use super::growth::{FIRST_POD_WITHIN, Voter};
 use crate::groups::{Definition, GroupKey};
 use crate::model::{PodKey, later};
 use crate::snapshot::{PodInfo, Snapshot};
@@ -79,10 +79,9 @@ impl Snapshot {
 
     /// Whether nothing shows that the voter has served before, or is stuck.
     fn may_be_joining(&self, voter: &Voter<'_>) -> bool {
-        // A StatefulSet creates the pod with its claims, so a volume without a pod has lost one.
         let is_first = |claim: &PodKey| {
             !self.volumes.has_or_had_volume(claim)
-                || (voter.pod.is_some() && self.is_new_claim(claim))
+                || (self.is_new_claim(claim) && self.may_be_first_pod(voter))
         };
         let is_starting = |pod: &PodInfo| match voter.has_node {
             true => pod.was_never_ready(),
@@ -94,6 +93,14 @@ impl Snapshot {
                     && pod.start_failure.is_none()
                     && is_starting(pod)
             })
+    }
+
+    /// A StatefulSet creates a pod with its claims, so a missing or a later pod shows a lost one.
+    fn may_be_first_pod(&self, voter: &Voter<'_>) -> bool {
+        let Some(pod) = voter.pod else { return false };
+        let times = pod.creation_time().zip(self.claims_created(voter));
+        !pod.is_of("StatefulSet")
+            || times.is_some_and(|(pod, claim)| pod <= later(claim, FIRST_POD_WITHIN))
     }
 
     fn has_known_claims(&self, voter: &Voter<'_>) -> bool {
