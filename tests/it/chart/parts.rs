@@ -35,7 +35,10 @@ fn tuned() -> Value {
             "schedule": "@daily", "resources": resources, "podLabels": pods, "podAnnotations": pods,
             "failOn": ["stop"], "accept": "db/a: known", "extraArgs": ["--replace"],
         },
-        "https": {"secretName": "own", "monitorConfig": {"serverName": "quorate"}},
+        "https": {
+            "secretName": "own", "monitorConfig": {"serverName": "quorate"},
+            "monitorTokenSecret": "token",
+        },
         "networkPolicy": {
             "apiServerPorts": [1], "apiServerCidrs": ["10.0.0.0/8"],
             "extraEgress": [{"ports": [{"port": 1}]}],
