@@ -28,7 +28,7 @@ pub(crate) struct Present {
     /// The namespaces that the input lacks, although it has their volumes.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub missing_namespaces: BTreeSet<Str>,
-    /// The nodes that have members and are not ready.
+    /// The nodes that are not ready.
     #[serde(skip)]
     pub down_nodes: BTreeSet<Str>,
     #[serde(skip)]
@@ -43,9 +43,7 @@ pub(crate) struct Present {
 impl Present {
     pub(crate) fn of(view: &View<'_>, groups: &[GroupStanding<'_>]) -> Self {
         let gaps = &view.snapshot().gaps;
-        let members = groups.iter().flat_map(|group| group.pods.voters());
-        let down_nodes =
-            members.map(|it| view.nodes().info(it.node)).filter(|it| it.is_not_ready());
+        let down_nodes = view.all_nodes().map(|it| it.info()).filter(|it| it.is_not_ready());
         let mut present = Self {
             down: BTreeSet::new(),
             down_nodes: down_nodes.map(|node| node.name.clone()).collect(),

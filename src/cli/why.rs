@@ -325,8 +325,20 @@ fn forget_replaced_claims(objects: &mut Objects) {
 fn needs_help(snapshot: &Snapshot, pod: &api::Pod) -> bool {
     let info = PodInfo::of_object(pod);
     let view = snapshot.view();
+    let managers = |pod: &PodInfo| {
+        let claims = snapshot.volumes.claims_of(pod).flatten();
+        Vec::from_iter(claims.map(|claim| claim.controller.clone()).filter(|it| !it.is_empty()))
+    };
     let is_selected = |selected: &BTreeSet<String>| {
-        view.memberships(&info).iter().any(|member| selected.contains(&member.key.database()))
+        let own = view.memberships(&info);
+        if !own.is_empty() {
+            return own.iter().any(|member| selected.contains(&member.key.database()));
+        }
+        // The Job that prepares a member is none, but one object manages the claims of both.
+        let own = managers(&info);
+        let groups = snapshot.groups().iter().filter(|(key, _)| selected.contains(&key.database()));
+        let mut members = groups.flat_map(|(_, group)| group.pods());
+        members.any(|member| managers(member).iter().any(|manager| own.contains(manager)))
     };
     let is_stuck = match info.terminal {
         true => awaits_removal(&info),

@@ -76,7 +76,8 @@ impl<'a> Promoters<'a> {
             let label = selector.as_ref().and_then(|it| it.match_labels.get(NAME_LABEL));
             names.iter().any(|it| it == deployment || Some(it) == label).then_some(deployment)
         });
-        let name = pods.iter().map(|pod| pod.deployment().unwrap_or(&pod.key.name)).min();
+        let sets = pods.iter().filter_map(|pod| Some(pod.template.owner.as_ref()?.name.as_str()));
+        let name = sets.map(|set| set.rsplit_once('-').map_or(set, |(name, _)| name)).min();
         let name = name.or_else(|| scaled_down.next())?;
         let nodes = pods.iter().filter_map(|pod| {
             snapshot.node_of(&pod.uid).filter(|node| !Health::of(self.view, pod, *node).is_down())

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 
 use super::grid::worst_first;
+use super::headline::leaderless;
 use crate::analysis::words::{NAMED_MAX, database};
 use crate::model::{all_of, counted};
 use crate::placement::map::{Database, Map};
@@ -46,9 +47,10 @@ pub(super) fn excerpts<'a>(
     let is_wide = worst.iter().take(ROWS_MIN).any(|(_, it)| database(&it.name).len() > NAME_WIDE);
     let mut counts = vec![if is_wide { 0 } else { news.min(ROWS_MIN) }, usual];
     counts.extend([news, marked, worst.len()].into_iter().filter(|it| *it > usual && *it <= most));
+    let leaderless = leaderless(map, health);
     let excerpts = counts.into_iter().map(|count| Excerpt {
         rows: worst[..count].iter().map(|(_, part)| *part).collect(),
-        rest: rest(&worst, count, health, late),
+        rest: rest(&worst, count, health, &leaderless, late),
     });
     let mut excerpts = Vec::from_iter(excerpts);
     let whole = Excerpt { rows: parts, rest: String::new() };
@@ -60,17 +62,25 @@ pub(super) fn excerpts<'a>(
 }
 
 /// Counts the databases after the first `shown` by their rating. It names so many that rows and
-/// names together have [`NAMED_MAX`] of each rating that the headline counts.
+/// names together have [`NAMED_MAX`] of each rating that the headline counts. As there, those that
+/// are `leaderless` are counted apart.
 fn rest(
     all: &[(Rating, &Database)],
     shown: usize,
     health: &MapHealth,
+    leaderless: &BTreeSet<String>,
     late: &BTreeSet<&str>,
 ) -> String {
     let names = all[shown..].iter().map(|(rating, part)| (*rating, database(&part.name)));
     let left_out = health.left_out.iter().map(|name| (Rating::Unknown, name.as_str()));
     let mut rest: BTreeMap<Rating, Vec<&str>> = BTreeMap::new();
-    names.chain(left_out).for_each(|(rating, name)| rest.entry(rating).or_default().push(name));
+    let mut without_primary = Vec::new();
+    for (rating, name) in names.chain(left_out) {
+        match leaderless.contains(name) {
+            true => without_primary.push(name),
+            false => rest.entry(rating).or_default().push(name),
+        }
+    }
     if shown == all.len() {
         return String::new();
     }
@@ -97,11 +107,17 @@ fn rest(
             named => format!("{text} ({})", all_of(names, named)),
         }
     });
-    let word = if shown == 0 { "database" } else { "more database" };
-    if let ([Rating::Safe], safe) = (&Vec::from_iter(rest.keys().copied())[..], all.len() - shown) {
-        let verb = if safe == 1 { "survives" } else { "survive" };
-        return format!("{} {verb} any single failure{late}.", counted(safe, word));
+    let mut counts = Vec::from_iter(counts);
+    if !without_primary.is_empty() {
+        let has = if without_primary.len() == 1 { "has" } else { "have" };
+        let place = usize::from(rest.contains_key(&Rating::Down));
+        counts.insert(place, format!("{} {has} no working primary", without_primary.len()));
     }
-    let all = counted(rest.values().map(Vec::len).sum(), word);
-    format!("{all}: {}.", all_of(counts, usize::MAX))
+    let word = if shown == 0 { "database" } else { "more database" };
+    let left = rest.values().map(Vec::len).sum::<usize>() + without_primary.len();
+    if counts.len() == 1 && rest.contains_key(&Rating::Safe) {
+        let verb = if left == 1 { "survives" } else { "survive" };
+        return format!("{} {verb} any single failure{late}.", counted(left, word));
+    }
+    format!("{}: {}.", counted(left, word), all_of(counts, usize::MAX))
 }

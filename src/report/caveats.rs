@@ -23,8 +23,8 @@ pub(super) const ASK: &str = "With --ask, Quorate asks the running database inst
 #[derive(Default)]
 pub(super) struct Assumptions<'a> {
     by_database: BTreeMap<String, Vec<&'a str>>,
-    /// Whether the answers of a database would replace one of them.
-    pub can_ask: bool,
+    /// The databases whose answers would replace one of them.
+    pub askable: BTreeSet<String>,
 }
 
 impl<'a> Assumptions<'a> {
@@ -41,7 +41,15 @@ impl<'a> Assumptions<'a> {
     pub(super) fn texts(&self, screen: &Screen) -> [String; 2] {
         let names = all_of(self.by_database.keys(), NAMES_SHOWN_MAX);
         let count = counted(self.by_database.len(), "database");
-        let ask = if self.can_ask { " Try --ask." } else { "" };
+        let (ask, how) = match self.askable.len() {
+            0 => (String::new(), None),
+            all if all == self.by_database.len() => (" Try --ask.".into(), Some(ASK.to_owned())),
+            some => {
+                let names = all_of(&self.askable, NAMES_SHOWN_MAX);
+                let how = format!("With --ask, Quorate asks {names} instead.");
+                (format!(" With --ask, it asks {some} of them."), Some(how))
+            }
+        };
         let short = [names, count].map(|it| format!("Quorate assumes settings of {it}.{ask}"));
         let short =
             short.into_iter().find(|it| it.len() <= screen.columns && self.first().is_some());
@@ -49,7 +57,7 @@ impl<'a> Assumptions<'a> {
             let names = all_of(same.iter().map(|(name, _)| name), usize::MAX);
             format!("Assumed for {names}: {}.", same[0].1.join("; "))
         });
-        let long = same.chain(self.can_ask.then(|| ASK.to_owned()));
+        let long = same.chain(how);
         [Vec::from_iter(short), long.collect()].map(|lines| screen.paragraphs(&lines))
     }
 }

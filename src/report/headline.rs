@@ -30,11 +30,8 @@ pub(crate) struct MissingInput<'a> {
 /// For example `2 of 6 databases would stop if a single host or rack failed.`
 pub fn headline(map: &Map, health: &MapHealth) -> String {
     let verdict = Verdict::of(map, health);
-    let down = BTreeSet::from_iter(verdict.rated(&[Rating::Down]));
-    let leaderless = map.databases.iter().filter(|it| health.database(&it.name).lacks_primary);
-    let leaderless =
-        &BTreeSet::from_iter(leaderless.map(|it| database(&it.name).to_owned())) - &down;
-    let down = down.len();
+    let down = verdict.rated(&[Rating::Down]).len();
+    let leaderless = leaderless(map, health);
     let without_primary = leaderless.len();
     let [at_risk, fragile, unknown, guessed] =
         [Rating::AtRisk, Rating::Fragile, Rating::Unknown, Rating::Guessed].map(|rating| {
@@ -89,6 +86,13 @@ pub fn headline(map: &Map, health: &MapHealth) -> String {
         ));
     }
     sentences.join(" ")
+}
+
+/// The databases that have no working primary, and are not down.
+pub(super) fn leaderless(map: &Map, health: &MapHealth) -> BTreeSet<String> {
+    let down = BTreeSet::from_iter(Verdict::of(map, health).rated(&[Rating::Down]));
+    let parts = map.databases.iter().filter(|it| health.database(&it.name).lacks_primary);
+    &BTreeSet::from_iter(parts.map(|it| database(&it.name).to_owned())) - &down
 }
 
 /// The sentences with which a forecast starts: what is down now, and what was not read. They are

@@ -48,13 +48,15 @@ pub(super) fn loss_text(
 
 impl LossView<'_> {
     pub(crate) fn text(&self, is_verbose: bool, call: &Invocation, screen: &Screen) -> String {
-        let IfLost { down, assumed, groups, unknown, names, can_ask, .. } = self.if_lost;
+        let IfLost { down, assumed, groups, unknown, names, askable, .. } = self.if_lost;
         let mut opening = screen.headline(&call.nodes.in_sentence(&self.headline(call)));
         let why = call.line(&Command::quorate("why"));
         opening.extend(down.first().map(|_| format!("  More:   {why}\n")));
         let mut assumptions = Assumptions::default();
         assumed.iter().for_each(|(name, guess)| assumptions.add(names.short(name).into(), guess));
-        assumptions.can_ask = self.is_real && *can_ask;
+        if self.is_real {
+            assumptions.askable = askable.iter().map(|name| names.short(name).into()).collect();
+        }
         let [short, long] = assumptions.texts(screen).map(|lines| opening.clone() + &lines);
         let above = if short == long { vec![long] } else { vec![short.clone(), short, long] };
 

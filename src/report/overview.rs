@@ -104,8 +104,9 @@ impl Overview<'_> {
             let basis = &group.basis;
             let guess = if basis.engine.is_some() { basis.guess.as_ref() } else { None };
             if let Some(text) = guess.or(basis.assumed_copies.as_ref()) {
-                assumptions.add(format!("{}/{}", group.namespace, group.cluster), text);
-                assumptions.can_ask |= basis.can_ask;
+                let database = format!("{}/{}", group.namespace, group.cluster);
+                assumptions.askable.extend(basis.can_ask.then(|| database.clone()));
+                assumptions.add(database, text);
             }
         }
         let Some(first) = assumptions.first() else { return Default::default() };

@@ -9,8 +9,9 @@ use super::cost::{cost_text, makers};
 use super::grid::{grid, worst_first};
 use super::headline::{headline, names};
 use super::invocation::Invocation;
+use super::overview::entries;
 use super::screen::{Screen, Tone};
-use super::topic::grouped;
+use super::topic::{Size, grouped, topics};
 use crate::analysis::audit::FindingKind;
 use crate::analysis::plan::{Move, Plan, Remaining};
 use crate::analysis::verdict::Verdict;
@@ -24,6 +25,7 @@ use crate::steps::Label;
 const DOMAINS_SHOWN_MAX: usize = 4;
 /// More databases would hide the steps.
 const DATABASES_SHOWN_MAX: usize = 12;
+const NOT_FIXED: &str = "Not fixed";
 
 /// A plan, and the databases before and after it.
 #[derive(Clone, Copy)]
@@ -59,9 +61,12 @@ impl PlanText<'_> {
     /// The text with a line for each move.
     pub(crate) fn outline(&self, health: &[MapHealth; 2], call: &PlanCall) -> String {
         let Plan { moves, remaining, .. } = self.plan;
-        let cards = self.cards(Depth::Outline);
+        let (outages, others): (Vec<_>, Vec<_>) = remaining.iter().partition(|it| awaits_nodes(it));
+        let mut cards = Vec::from_iter(self.move_cards(Depth::Outline).map(|(_, card)| card));
+        cards.extend(self.outage_cards(&outages));
+        cards.extend(self.remaining_cards(others, Depth::Outline).map(|(_, card)| card));
         let mut text = self.opening(health);
-        text += &card::text(cards.iter().map(|(_, card)| card), self.invocation, self.screen);
+        text += &card::text(&cards, self.invocation, self.screen);
 
         let has_hidden_steps = remaining.iter().any(|one| is_outlined(&one.steps));
         if !call.applies && (!moves.is_empty() || has_hidden_steps) {
@@ -79,25 +84,47 @@ impl PlanText<'_> {
     /// For each database, its name and a card: first those with moves, and then those that the plan
     /// does not fix.
     pub(super) fn cards(&self, depth: Depth) -> Vec<(&String, Card)> {
+        self.move_cards(depth).chain(self.remaining_cards(&self.plan.remaining, depth)).collect()
+    }
+
+    fn move_cards(&self, depth: Depth) -> impl Iterator<Item = (&String, Card)> {
         let names = names(self.today);
-        let moves =
-            self.plan.moves.chunk_by(|moved, next| moved.database == next.database).map(|moves| {
-                let group = &moves[0].database;
-                let name = names.short(group);
-                let at_risk = self.plan.before.databases.iter().find(|one| one.name == *group);
-                let title = match at_risk {
-                    _ if moves[0].is_rebuild() => format!("{name} has lost a member"),
-                    Some(one) => format!("{name} {}", self.stops(group, &one.domains)),
-                    None if moves[0].partner.is_some() => format!("{name} changes its roles"),
-                    None => format!("{name} makes room for another database"),
-                };
-                let steps = Vec::from_iter(moves.iter().flat_map(|moved| moved.steps.clone()));
-                let card = Card::new(at_risk.map_or("Plan", |_| "At risk"), Tone::Warning, title);
-                (group, card.fix(Label::Fix, &steps, depth, self.invocation))
-            });
-        let remaining = self.plan.remaining.iter().map(|one| {
+        self.plan.moves.chunk_by(|moved, next| moved.database == next.database).map(move |moves| {
+            let group = &moves[0].database;
+            let name = names.short(group);
+            let at_risk = self.plan.before.databases.iter().find(|one| one.name == *group);
+            let title = match at_risk {
+                _ if moves[0].is_rebuild() => format!("{name} has lost a member"),
+                Some(one) => format!("{name} {}", self.stops(group, &one.domains)),
+                None if moves[0].partner.is_some() => format!("{name} changes its roles"),
+                None => format!("{name} makes room for another database"),
+            };
+            let steps = Vec::from_iter(moves.iter().flat_map(|moved| moved.steps.clone()));
+            let card = Card::new(at_risk.map_or("Plan", |_| "At risk"), Tone::Warning, title);
+            (group, card.fix(Label::Fix, &steps, depth, self.invocation))
+        })
+    }
+
+    /// Nodes that are down take many databases, so these share cards, as in the audit.
+    fn outage_cards(&self, outages: &[&Remaining]) -> Vec<Card> {
+        let findings = outages.iter().filter_map(|one| one.finding.as_ref());
+        let mut entries = entries(findings, self.today, self.invocation);
+        for entry in &mut entries {
+            entry.facts.level = NOT_FIXED.to_owned();
+            entry.facts.tone = Tone::Danger;
+        }
+        topics(&entries).iter().map(|topic| topic.card(Size::Whole, self.invocation)).collect()
+    }
+
+    fn remaining_cards<'r>(
+        &self,
+        remaining: impl IntoIterator<Item = &'r Remaining>,
+        depth: Depth,
+    ) -> impl Iterator<Item = (&'r String, Card)> {
+        let names = names(self.today);
+        let remaining = remaining.into_iter().map(|one| {
             let name = names.short(&one.database);
-            let card = |title| Card::new("Not fixed", Tone::Danger, title);
+            let card = |title| Card::new(NOT_FIXED, Tone::Danger, title);
             let blocked = |title| card(title).say(Label::Cause, &one.because);
             let card = match &one.finding {
                 Some(finding) => card(finding.title.clone())
@@ -117,11 +144,10 @@ impl PlanText<'_> {
             let gist = one.finding.as_ref().map(|it| (it.gist.effect, it.gist.failures.clone()));
             (gist, one.domains.clone(), card.only(&labels).words())
         });
-        let remaining = remaining.into_iter().map(|mut same| {
+        remaining.into_iter().map(move |mut same| {
             let (first, card) = same.remove(0);
             (&first.database, card.also_for(same.iter().map(|(one, _)| names.short(&one.database))))
-        });
-        moves.chain(remaining).collect()
+        })
     }
 
     /// A sentence, and the command if there is a cluster to run it in. None if all moves need a
@@ -182,11 +208,16 @@ impl PlanText<'_> {
                 // Until a member is rebuilt, the answers of its database show fewer replicas.
                 let is_fragile = fragile.any(|one| !rebuilt.contains(&database(&one.name)));
                 // As in the count of today, a database that is down is not one that would stop.
-                let down = Verdict::of(self.today, health).rated(&[Rating::Down]);
+                let verdict = Verdict::of(self.today, health);
+                let down = verdict.rated(&[Rating::Down]);
                 let left = self.plan.after.databases.iter().map(|it| database(&it.name));
                 let left =
                     BTreeSet::from_iter(left.filter(|it| !down.iter().any(|name| name == it)));
                 match left.len() {
+                    // The sentence before is about these, and no move helps them.
+                    0 if !verdict.rated(&[Rating::Unknown]).is_empty() => {
+                        format!("Those that would stop are protected after {moves} below.")
+                    }
                     0 if is_fragile => {
                         format!("After {moves} below, only the lack of redundancy remains.")
                     }
@@ -240,4 +271,10 @@ impl PlanText<'_> {
 /// Whether a move would help that the search does not look for.
 fn is_not_planned(remaining: &Remaining) -> bool {
     remaining.finding.as_ref().is_some_and(|it| it.kind == FindingKind::CopiesOnFewHosts)
+}
+
+/// Whether the return of some nodes would end it.
+fn awaits_nodes(remaining: &Remaining) -> bool {
+    let gist = remaining.finding.as_ref().map(|finding| &finding.gist);
+    gist.is_some_and(|gist| gist.effect.is_outage() && !gist.nodes.is_empty())
 }

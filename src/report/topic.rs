@@ -45,7 +45,11 @@ pub(super) fn topics<'a>(entries: &'a [Entry]) -> Vec<Topic<'a>> {
     entries.sort_by_key(|entry| entry.rank);
     let effect = |entry: &'a Entry| (&entry.facts.level, entry.gist.effect);
     // What has the same effect on one database stays together, whichever checks have found it.
-    let objects = grouped(entries, |entry| (effect(entry), &entry.object));
+    // So do Critical and High findings, whose counts have to add up to that of the headline.
+    let objects = grouped(entries, |entry| {
+        let is_counted = entry.kind.is_some() && entry.rank <= Severity::High;
+        ((!is_counted).then_some(&entry.facts.level), entry.gist.effect, &entry.object)
+    });
     let topics = grouped(objects, |parts| {
         let kinds = BTreeSet::from_iter(parts.iter().map(|it| it.kind));
         let causes = BTreeSet::from_iter(parts.iter().map(|it| &it.gist.cause));
@@ -161,6 +165,11 @@ impl<'a> Topic<'a> {
         let mut subjects = self.subjects();
         let mut unnamed = self.databases();
         unnamed.retain(|_| subject != Subject::Pod && subject != Subject::Object);
+        if subject == Subject::Node && !unnamed.is_empty() {
+            // Some of the nodes may be blocked only by the budgets of applications.
+            let others = self.entries.iter().filter(|it| it.gist.databases.is_empty());
+            unnamed.extend(others.flat_map(|it| &it.gist.objects).map(String::as_str).unique());
+        }
         // A title that names many databases is too long for a line.
         if self.has_one_title()
             && (named >= TITLED_MAX || subject == Subject::Node || unnamed.len() <= 1)
@@ -442,7 +451,11 @@ impl<'a> Topic<'a> {
         let fix = format!("move {pods}{maker}{volumes}{first}");
         let fix = match self.objects() - moved.objects() {
             0 => fix,
-            _ => format!("for {} of them, {fix}. The others need something else", moved.objects()),
+            others => {
+                let names = all_of(moved.databases(), TITLED_MAX);
+                let others = if others == 1 { "other needs" } else { "others need" };
+                format!("for {names}, {fix}. The {others} something else")
+            }
         };
         let risks = risks.iter().fold(Card::untitled(), |card, it| card.say(Label::Risk, &it.1));
         let opening = match (self.objects(), moves.len()) {

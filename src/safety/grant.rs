@@ -53,6 +53,8 @@ pub(crate) struct SpareVolume {
 /// Why a retained volume has to stay. It is displayed as a clause.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Needed {
+    #[error("only its name suggests that this claim was a member's")]
+    MayBeForeign,
     #[error("the database does not serve with all its members")]
     Unhealthy,
     #[error("it is not known whether the other members have all the data")]

@@ -27,7 +27,7 @@ pub(crate) use self::conditions::{
 };
 pub(crate) use self::departure::{Clearance, Departure, Verdict, is_displaceable};
 pub(crate) use self::exposure::{Crowding, Exposure, piles_up};
-pub(crate) use self::grant::{Grant, OwnClaim, SpareVolume};
+pub(crate) use self::grant::{Grant, Needed, OwnClaim, SpareVolume};
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::guard::needed_members;
 pub(crate) use self::guard::{EvictionRequest, GUARD_LABEL, is_guarded, rule_on_eviction};

@@ -44,14 +44,28 @@ impl Gate {
 
 impl Failure {
     pub fn of_audit(report: &AuditReport, gates: &[Gate]) -> Self {
+        let failing = report.findings.iter().filter_map(|finding| {
+            let gate = gates.iter().find(|gate| gate.fails(report, finding))?;
+            Some((*gate, finding, finding.group.as_deref().map(words::database)))
+        });
+        let (outages, others): (Vec<_>, Vec<_>) = failing.partition(|it| it.0 == Gate::Down);
+        let down = BTreeSet::from_iter(outages.iter().filter_map(|(_, _, name)| *name));
+
         let mut failure = Self::default();
-        for finding in &report.findings {
-            let Some(gate) = gates.iter().find(|gate| gate.fails(report, finding)) else {
-                continue;
-            };
-            let noun = if finding.kind.is_of_policy() { IGNORED_POLICY } else { gate.noun() };
-            failure.add(noun, "", finding.group.as_deref().map(words::database));
+        for (gate, _, name) in outages {
+            failure.add(gate.noun(), "", name);
         }
+        // Whoever is on call should end an outage, so it is the last example of what to accept.
+        let key_of_outage = failure.key.take();
+        for (gate, finding, name) in others {
+            if finding.kind.is_of_policy() {
+                failure.add(IGNORED_POLICY, "", name);
+            } else if name.is_none_or(|name| !down.contains(name)) {
+                // As in the headline, a database that is down is not counted as at risk too.
+                failure.add(gate.noun(), "", name);
+            }
+        }
+        failure.key = failure.key.or(key_of_outage);
         failure
     }
 }

@@ -150,6 +150,7 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
         unknown: left_out.map(|name| (name, LEFT_OUT.to_owned())).collect(),
         assumed: BTreeMap::new(),
         can_ask: false,
+        askable: BTreeSet::new(),
         unread_charts: question.view.snapshot().gaps.unread(),
         now: Present::of(question.view, groups),
         missing_namespaces: question.view.snapshot().gaps.namespaces.clone(),
@@ -172,7 +173,10 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
         if matches!(answer, Answer::Serves | Answer::Unknown(_)) && !uids.is_empty() {
             let is_unseen = group.operator.is_none() && group.awaits_operator_without(&uids);
             let guess = guess(group);
-            outcome.can_ask |= guess.is_some() && can_ask(question.view, group);
+            if guess.is_some() && can_ask(question.view, group) {
+                outcome.can_ask = true;
+                outcome.askable.insert(name.clone());
+            }
             let assumed = guess.or_else(|| is_unseen.then(|| OPERATOR_RUNS.to_owned()));
             outcome.assumed.extend(assumed.map(|assumed| (name.clone(), assumed)));
         }

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use super::incomplete::repair_operator;
 use super::kinds::FindingKind;
 use super::report::{Finding, Remedy, Severity};
@@ -197,9 +199,8 @@ fn pod_names(members: &[&Member]) -> String {
 }
 
 fn node_names(view: &View<'_>, members: &[&Member]) -> String {
-    let names: BTreeSet<&Str> =
-        members.iter().map(|member| view.nodes().name(member.node)).collect();
-    words::names(names)
+    // In the order of the pods, because readers pair the two lists.
+    words::names(members.iter().map(|member| view.nodes().name(member.node)).unique())
 }
 
 fn find_ended(replay: &Replay<'_>, group: &GroupStanding<'_>) -> Option<Step> {

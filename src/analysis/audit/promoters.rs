@@ -44,8 +44,11 @@ fn finding(
     let is_inside = |member: &Member| level.domain(member.node) == Some(domain);
     let mut beside = Vec::from_iter(groups.iter().filter(|it| it.may_lose_primary(is_inside)));
     let severity = if beside.is_empty() { Severity::Low } else { Severity::Medium };
-    // A database that has all its members there stops, with or without its operator.
-    beside.retain(|it| !it.pods.voters().all(is_inside));
+    // A database that has all its working members there stops, with or without its operator.
+    beside.retain(|group| {
+        let is_down = |member: &Member| group.availability.down.contains_key(&member.pod.uid);
+        !group.pods.voters().all(|member| is_inside(member) || is_down(member))
+    });
     let beside: Vec<Str> = beside.iter().map(|group| group.key.database().into()).collect();
     let databases = match beside.is_empty() {
         true => "a database whose primary moves there".to_owned(),

@@ -334,6 +334,9 @@ pub struct IfLost {
     /// Whether `--ask` could replace one of the guesses in `assumed` with the database's own
     /// answer.
     pub can_ask: bool,
+    /// The groups with such a guess.
+    #[serde(skip)]
+    pub(crate) askable: BTreeSet<String>,
     /// How many charts and applications only Helm, Flux or Argo CD can render.
     pub unread_charts: usize,
     #[serde(skip)]

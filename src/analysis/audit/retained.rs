@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding};
-use crate::safety::{Grant, SpareVolume};
+use crate::safety::{Grant, Needed, SpareVolume};
 use crate::snapshot::volumes::VolumeInfo;
 use crate::snapshot::{PodInfo, View};
 use crate::steps::{Action, Label, Step};
@@ -52,10 +52,15 @@ pub(super) fn volumes(
         let claims: BTreeMap<&Str, &PodInfo> = claims.collect();
         for (claim, volume) in candidates {
             let successor = claims.get(claim).copied();
-            if successor.is_none() && !is_of_former_member(claim, claims.keys().copied()) {
+            let names = || claims.keys().copied();
+            if successor.is_none() && words_in_place(claim, names()).next().is_none() {
                 continue;
             }
-            let step = match Grant::of_retained(view, domains, group, volume, successor) {
+            let grant = match successor.is_some() || has_earlier_number(claim, names()) {
+                true => Grant::of_retained(view, domains, group, volume, successor),
+                false => Err(Needed::MayBeForeign),
+            };
+            let step = match grant {
                 Ok(spare) => freeing(&spare),
                 Err(cause) => Step::manual(format!("keep it, because {cause}")),
             };
@@ -82,12 +87,26 @@ fn freeing(spare: &SpareVolume) -> Step {
 }
 
 /// Some operators give a new member another name. Its claim then differs from the old one only
-/// where the claims of two members differ too: `orders-2` beside `orders-1` and `orders-3`.
-fn is_of_former_member<'a>(old: &str, claims: impl Iterator<Item = &'a Str> + Clone) -> bool {
+/// where the claims of two members differ too: `orders-2` beside `orders-1` and `orders-3`. Yields
+/// the word of the old claim at that place, with that of each present one.
+fn words_in_place<'a>(
+    old: &'a str,
+    claims: impl Iterator<Item = &'a Str> + Clone,
+) -> impl Iterator<Item = (&'a str, &'a str)> {
     // Numbers only grow, so a longer one is no former member. It may be a backup: `orders-2026`.
-    claims.clone().filter(|claim| claim.len() >= old.len()).any(|claim| {
-        difference(claim, old)
-            .is_some_and(|at| claims.clone().any(|other| difference(claim, other) == Some(at)))
+    claims.clone().filter(|claim| claim.len() >= old.len()).filter_map(move |claim| {
+        let at = difference(claim, old)?;
+        claims.clone().find(|other| difference(claim, other) == Some(at))?;
+        old.split('-').zip(claim.split('-')).nth(at)
+    })
+}
+
+/// Operators count their members up from 1, so each number below that of a member has been given
+/// out. A higher number, or a word like a random suffix, can be anybody's.
+fn has_earlier_number<'a>(old: &'a str, claims: impl Iterator<Item = &'a Str> + Clone) -> bool {
+    words_in_place(old, claims).any(|(old, new)| match (old.parse::<u64>(), new.parse::<u64>()) {
+        (Ok(earlier), Ok(later)) => !old.starts_with('0') && earlier < later,
+        _ => false,
     })
 }
 

@@ -31,8 +31,8 @@ fn listed(dump: &Dump) -> Vec<Value> {
 
 #[test]
 fn the_verbose_audit_lists_a_retained_volume_with_the_command_that_frees_it() {
-    for claim in ["orders-2", "orders-7"] {
-        let answer = with_old(postgres("a1 b1"), claim).ask("audit --verbose");
+    for dump in [postgres("a1 b1"), postgres("a1 b1").replace("orders-2", "orders-7")] {
+        let answer = with_old(dump, "orders-2").ask("audit --verbose");
         answer.says("volume old of shop/orders, with 800Gi").says("3 hours ago");
         answer.says("for good").says("\"value\":\"Delete\"").says("\"value\":\"Released\"");
     }
@@ -54,6 +54,8 @@ fn a_volume_that_may_be_the_last_good_copy_gets_no_command() {
     for (dump, cause) in [
         (with_old(postgres("a1 b1:unready"), "orders-2"), "all its members"),
         (with_old(postgres("a1 b1 c1:absent"), "orders-2"), "all its members"),
+        (with_old(postgres("a1 b1"), "orders-7"), "only its name"),
+        (with_old(postgres("a1 b1"), "orders-0"), "only its name"),
         (with_old(postgres("a1"), "orders-1"), "have all the data"),
         (with_old(kafka, "events-main-2"), "have all the data"),
         (healthy().with("PersistentVolumeClaim", created_again), "before the move"),

@@ -78,3 +78,51 @@ fn the_heading_of_a_timeline_is_one_short_sentence() {
     let heading = page.split_once("<h1>").unwrap().1.split_once("</h1>").unwrap().0;
     assert!(heading.split(' ').count() <= 18 && !heading.contains(". "), "{heading}");
 }
+
+#[test]
+fn the_counts_of_an_outage_agree() {
+    let answer = Dump::of("large/outage").ask("audit");
+    answer.says("5 of 35 databases have no working primary. 11 of 35 databases would stop");
+    answer.says("5 have no working primary, 11 have a weak point");
+    answer.says("a risk (db/billing-pg, db/docs-pg and 9 more)");
+    answer.omits("put \"db/catalog-pg");
+}
+
+#[test]
+fn a_plan_merges_the_cards_of_an_outage() {
+    let answer = Dump::of("large/outage").ask("plan");
+    answer.says("Not fixed: 7 databases are down").omits("Not fixed: db/catalog-pg");
+}
+
+#[test]
+fn a_plan_does_not_promise_to_settle_what_is_not_known() {
+    let dump = site("a1 a2 b1 c1", Disks::Zonal).etcd("a1 a2 b1").rabbitmq("a1 b1 c1");
+    let answer = dump.provisioned().ask("plan");
+    answer.says("the check is incomplete. Those that would stop are protected after the move");
+}
+
+#[test]
+fn a_drain_that_only_an_earlier_one_blocks_is_named_as_such() {
+    let answer = Dump::of("ordinary-day/zalando-too-large").ask("what-if upgrade");
+    answer.says("An earlier drain has left pg-0 without a node").omits("nodes n1 and n3 cannot");
+}
+
+#[test]
+fn no_budget_is_advised_for_members_that_are_tied_to_one_host() {
+    let mut dump = site("a1 b1 c1", Disks::Local).etcd("a1 a1 b1").provisioned();
+    dump.0.retain(|object| object["kind"] != "PodDisruptionBudget");
+    dump.ask("what-if upgrade").says("tie too many of its members to node a1").omits("Create one");
+}
+
+#[test]
+fn a_line_of_a_large_cluster_is_true_of_each_database_that_it_counts() {
+    Dump::of("large/outage").ask("audit").says("5 databases would fail over late if zone c");
+    Dump::of("large/home").ask("audit").says("With --ask, Quorate asks db/links-db instead");
+}
+
+#[test]
+fn the_pending_job_of_a_member_belongs_to_its_database() {
+    Dump::of("cases/cnpg-join-wrong-host/dump")
+        .ask("why db/pg")
+        .says("pod db/pg-3-join-x7k2p has no node");
+}

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 
 use super::super::evictions::{Weakness, creation, has_budgets_of_operator, weakness};
+use super::super::pinned::is_pinned;
 use super::super::remedies::Remedies;
 use super::moving::belongs_to_node;
 use super::platforms::Treatment;
@@ -244,12 +245,28 @@ fn add_weak_budgets(
         let obstacle = if group.tolerance == 0 {
             let because = format!("it can lose no further member now, and {cause}");
             Obstacle::of_audit(Kind::MayStop, name, &because)
+        } else if let Some(node) = fatal_host(view, nodes, group) {
+            let because = format!("volumes tie too many of its members to node {node}");
+            Obstacle::of_audit(Kind::Stops, name, &because)
         } else {
             let because = format!("{cause}, so drains do not wait for evicted members to recover");
             Obstacle::new(Kind::MayStop, name, &because, &remedy)
         };
         report.add(obstacle, &[]);
     }
+}
+
+/// One of the nodes with so many members that can run nowhere else that its drain stops the group.
+fn fatal_host<'a>(view: &View<'a>, nodes: &NodeSet, group: &GroupStanding<'_>) -> Option<&'a Str> {
+    let mut hosts = group.pods.voters().map(|member| member.node).duplicates();
+    let fatal = hosts.find(|node| {
+        let mut others = view.nodes().present().clone();
+        others.remove(*node);
+        let members = group.pods.voters().filter(|it| it.node == *node);
+        let pinned = members.filter(|it| is_pinned(view, &it.pod, &others));
+        nodes.contains(*node) && group.stops_without(&pinned.map(|it| it.pod.uid.clone()).collect())
+    });
+    fatal.map(|node| view.nodes().name(node))
 }
 
 /// Whether a short outage of this group during an upgrade is reported as an obstacle. It is not for

@@ -181,10 +181,14 @@ impl Rollout<'_> {
         let question = self.upgrade.question;
         let today = question.view.snapshot();
         let are_crowded = self.is_crowded(&held);
+        let view = drains.scheduling.view;
+        let own = Vec::from_iter(held.pods.iter().flat_map(|pod| view.memberships(pod)));
         let holds_back = |missing: &&Arc<PodInfo>| {
-            held.pods
-                .iter()
-                .any(|pod| today.budgets().holds_back(drains.scheduling.view, pod, missing))
+            // The budget of a primary selects no replica, but waits for one to take over.
+            let mut groups = view.memberships(missing).into_iter();
+            let is_sibling = groups.any(|group| own.iter().any(|own| own.key == group.key));
+            held.pods.iter().any(|pod| today.budgets().holds_back(view, pod, missing))
+                || (is_sibling && !self.blocks_as_first(drain))
         };
         let missing = words::names(self.homeless().filter(holds_back).map(|pod| &pod.key.name));
 
@@ -225,6 +229,16 @@ impl Rollout<'_> {
             is_in_any_order: true,
             ..obstacle.fixed_by(steps)
         }
+    }
+
+    /// Whether the same object blocks the drain of this node if no other node is drained before.
+    fn blocks_as_first(&self, drain: &Drain) -> bool {
+        let view = self.today.view;
+        let Some(node) = view.nodes().find(&drain.node) else { return false };
+        let budgets = BudgetIndex::new(self.upgrade.question.budgets.unwrap_or_default(), view);
+        let drains = Drains::new(self.today, &budgets);
+        let outcome = Course::play(&drains, &[node], &Variation::default(), None);
+        outcome.held.iter().any(|held| held.drain.blocked_by == drain.blocked_by)
     }
 
     /// Whether pods hold each other back only because an earlier drain has put them on one node.
