@@ -1,6 +1,8 @@
 //! Applies the answer of scheduler extenders as a filter. `scheduler/extenders` gets that answer.
 
-use super::{ClusterEvent, Filter, Hint, Prepared, ReadyFilter, Refusals, SetPlugin, Status};
+use super::{
+    ClusterEvent, Filter, Hint, Influence, Prepared, ReadyFilter, Refusals, SetPlugin, Status,
+};
 use crate::snapshot::{ExtenderAnswer, NodeSet, PodInfo, View};
 
 const NOT_ASKED: &str = "node(s) were not offered to the extenders in this attempt";
@@ -55,5 +57,9 @@ impl Filter for Answered<'_> {
         if self.needs_acceptance {
             refusals.refuse_set(&open, Status::unresolvable(NOT_ASKED));
         }
+    }
+
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }

@@ -1,6 +1,7 @@
 //! Filtering: prepares all filters for a pod, and runs them for the nodes.
 
 use std::collections::BTreeSet;
+use std::mem::take;
 
 use super::attempt::{CycleError, contained};
 use super::builtin::{EXTENDERS, UNSUPPORTED_FIELDS};
@@ -11,7 +12,7 @@ use super::refusals::Refusals;
 use super::status::{Code, Status};
 use super::unsupported;
 use crate::model::Str;
-use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
 /// The result of all filters.
 #[derive(Debug, Default)]
@@ -279,33 +280,8 @@ impl Framework {
         }
     }
 
-    /// Rejects nodes on which the pod does not fit beside nominated pods of equal or higher
-    /// priority. These pods are not running yet, so the nodes must also fit without them. This is
-    /// checked next.
-    fn yield_to_nominated(
-        &self,
-        pod: &PodInfo,
-        view: &View<'_>,
-        prepared: &PreparedFilters<'_>,
-        alive: &mut NodeSet,
-        refusals: &mut [Refusals],
-    ) -> Result<(), CycleError> {
-        for (node, nominated) in view.nominated(pod) {
-            if !alive.contains(node) {
-                continue;
-            }
-            let added = nominated.into_iter().map(|other| (other, node)).collect();
-            let with = view.with(Overlay { added, ..Overlay::default() });
-            if !self.fits_alone(pod, &with, &prepared.positions(), node, refusals)? {
-                alive.remove(node);
-            }
-        }
-        Ok(())
-    }
-
     /// Prepares these filters for another view, and runs them for one node. Returns whether the pod
-    /// fits. As in kube-scheduler, a filter that skips the pod in the original view skips it here
-    /// too.
+    /// fits.
     pub(super) fn fits_alone(
         &self,
         pod: &PodInfo,
@@ -316,22 +292,30 @@ impl Framework {
     ) -> Result<bool, CycleError> {
         let mut alone: NodeSet = [node].into_iter().collect();
         for position in filters {
-            let (name, plugin) = &self.filters[*position];
-            match contained(name, || plugin.prepare_filter(pod, view))? {
-                Prepared::Skip => {}
-                Prepared::Reject(status) => {
-                    refusals[*position].refuse_set(&alone, status);
-                    return Ok(false);
-                }
-                Prepared::Ready(ready) => {
-                    self.run_filter(*position, &*ready.filter, &mut alone, refusals)?;
-                }
-            }
+            self.run_again(pod, view, *position, &mut alone, refusals)?;
             if alone.is_empty() {
                 return Ok(false);
             }
         }
         Ok(true)
+    }
+
+    /// Prepares one filter for another view, and removes the nodes that it rejects from `alive`.
+    pub(super) fn run_again(
+        &self,
+        pod: &PodInfo,
+        view: &View<'_>,
+        position: usize,
+        alive: &mut NodeSet,
+        refusals: &mut [Refusals],
+    ) -> Result<(), CycleError> {
+        let (name, plugin) = &self.filters[position];
+        match contained(name, || plugin.prepare_filter(pod, view))? {
+            Prepared::Skip => {}
+            Prepared::Reject(status) => refusals[position].refuse_set(&take(alive), status),
+            Prepared::Ready(ready) => self.run_filter(position, &*ready.filter, alive, refusals)?,
+        }
+        Ok(())
     }
 
     pub(super) fn no_refusals(&self) -> Vec<Refusals> {

@@ -12,6 +12,7 @@ mod filtering;
 #[expect(clippy::module_inception, reason = "the module has the name of its main type")]
 mod framework;
 mod merge_patch;
+mod nominated;
 mod normalize;
 mod plugin;
 mod post_filter;
@@ -45,7 +46,9 @@ pub use plugin::{
     BindPlugin, Binding, Filter, PreEnqueuePlugin, Prepared, QueueSortPlugin, ReadyFilter,
     SCORE_MAX, Score, ScoreRole, SetPlugin,
 };
-pub(crate) use plugin::{PreBindPlugin, Progress, ReservePlugin, SaferPlaces, Subject, Write};
+pub(crate) use plugin::{
+    Influence, PreBindPlugin, Progress, ReservePlugin, SaferPlaces, Subject, Write,
+};
 pub(crate) use post_filter::{
     Candidate, FailedAttempt, KnownEvictions, PostFilterPlugin, PostFiltered, Protection,
     VictimPlugin,

@@ -230,6 +230,23 @@ pub trait Filter {
     fn compares_nodes(&self) -> bool {
         false
     }
+
+    /// What it would change if this pod were added to a node.
+    #[doc(hidden)]
+    fn influence(&self, _added: &PodInfo) -> Influence {
+        Influence::Cluster
+    }
+}
+
+/// Where one more pod can change what a filter says about a single node. A node with nominated pods
+/// has to pass with them too. Preparing all filters again for each such node would make a decision
+/// pay for all holds, and an outage brings hundreds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Influence {
+    None,
+    /// Only on the node of that pod.
+    OwnNode,
+    Cluster,
 }
 
 /// A score for one pod and the nodes for which it was prepared.

@@ -135,7 +135,7 @@ impl Filters for Relevant<'_> {
             }
         }
         let mut refusals = framework.no_refusals();
-        let nominated = view.nominated(pod).into_iter().find(|(at, _)| *at == node);
+        let nominated = view.nominated_among(pod, &NodeSet::from_iter([node])).pop();
         let mut fits = true;
         if let Some((_, pods)) = nominated {
             let added = pods.into_iter().map(|other| (other, node)).collect();

@@ -64,7 +64,7 @@ use self::evictions::Evictions;
 use self::extenders::Lines;
 use self::gangs::Gangs;
 pub(crate) use self::holds::HoldSettings;
-use self::holds::Holds;
+use self::holds::{Holds, Recount};
 use self::nominations::Nominations;
 use self::own_pods::Keeper;
 pub(crate) use self::own_pods::{OwnPodTemplate, PAUSE_IMAGE};
@@ -324,11 +324,13 @@ impl Scheduler {
     fn schedule_queued(&mut self, load: &mut Load, now: Instant) {
         self.queue.resume(|origin| load.room_of(origin));
         let mut decisions = 0;
+        self.holds.recount = Recount::AllOnce;
         while decisions < DECISIONS_MAX && self.synced && self.binder.has_room(load, now) {
             let Some(mut queued) = self.queue.pop(now) else { break };
             queued.failed_on.append(&mut self.rejections.nodes_against(&queued.pod, now));
             decisions += self.schedule_one(&queued, load, now);
         }
+        self.holds.recount = Recount::All;
         self.attempts = self.attempts.wrapping_add(decisions);
     }
 

@@ -108,7 +108,16 @@ impl Allowance {
 impl Snapshot {
     /// The pods on nodes that a selector matches in a namespace.
     pub(crate) fn selected(&self, namespace: &Str, selector: &Selector) -> Vec<&PodInfo> {
-        let scope = NamespaceScope::of_names([namespace.clone()].into());
+        self.selected_in(NamespaceScope::of_names([namespace.clone()].into()), selector)
+    }
+
+    /// The same in all namespaces.
+    pub(crate) fn selected_anywhere(&self, selector: &Selector) -> Vec<&PodInfo> {
+        let all = NamespaceScope { names: Default::default(), selector: Selector::everything() };
+        self.selected_in(all, selector)
+    }
+
+    fn selected_in(&self, scope: NamespaceScope, selector: &Selector) -> Vec<&PodInfo> {
         let mut pods = Vec::new();
         self.visit_matching(&PodQuery::new(scope, selector.clone()), |placed| {
             pods.push(&*placed.pod)

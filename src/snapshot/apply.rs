@@ -265,7 +265,11 @@ impl Snapshot {
     fn apply_owner(&mut self, change: ObjectChange) -> Applied {
         let has_changed = match change {
             ObjectChange::Service(change) => {
-                set(&mut self.owners.services, change, |service| service.spec.selector)
+                let has_changed = set(&mut self.owners.services, change, |it| it.spec.selector);
+                if has_changed {
+                    self.owners.service_index = Default::default();
+                }
+                has_changed
             }
             ObjectChange::ReplicationController(change) => {
                 let controllers = &mut self.owners.replication_controllers;

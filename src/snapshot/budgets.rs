@@ -1,20 +1,18 @@
 //! PodDisruptionBudgets: whether the eviction of some pods breaks one.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
-use super::pod_index::PodIndex;
+use super::pod_index::SelectorIndex;
 use super::{Allowance, PodInfo, Snapshot, View};
 use crate::api::{Change, ObjectMeta, PodDisruptionBudget};
-use crate::model::{PodKey, Selector, Str};
+use crate::model::{PodKey, Selector};
 
 /// All budgets.
 #[derive(Debug, Default)]
 pub struct Budgets {
     by_key: BTreeMap<PodKey, Budget>,
-    /// The keys of all budgets, and an index from pod labels to positions in that list. Both are
-    /// built on first use.
-    index: OnceLock<(Vec<PodKey>, PodIndex)>,
+    index: SelectorIndex,
 }
 
 /// One budget.
@@ -29,11 +27,14 @@ pub struct Budget {
 impl Budgets {
     pub(super) fn apply(&mut self, change: Change<PodDisruptionBudget>) {
         let key = change.key();
-        match change {
-            Change::Upsert(budget) => _ = self.by_key.insert(key, Budget::new(&budget)),
-            Change::Delete { .. } => _ = self.by_key.remove(&key),
+        let old = self.by_key.remove(&key);
+        if let Change::Upsert(budget) = change {
+            self.by_key.insert(key.clone(), Budget::new(&budget));
         }
-        self.index.take();
+        // Most changes are of the status, and leave the index as it is.
+        if old.as_ref().map(|it| &it.selector) != self.by_key.get(&key).map(|it| &it.selector) {
+            self.index = SelectorIndex::default();
+        }
     }
 
     pub fn get(&self, key: &PodKey) -> Option<&Budget> {
@@ -55,7 +56,7 @@ impl Budgets {
         let breaks_one = |pod: &Arc<PodInfo>| {
             let mut is_broken = false;
             // Count the eviction against every budget of the pod, even if one is already broken.
-            for (key, budget) in self.of_namespace(&pod.key.namespace) {
+            for (key, budget) in self.candidates(pod) {
                 if budget.covers(pod, is_1_38) {
                     let count = evicted.entry(key).or_default();
                     *count += 1;
@@ -98,24 +99,17 @@ impl Budgets {
     }
 
     pub(crate) fn selecting(&self, pod: &PodInfo) -> BTreeMap<&PodKey, &Budget> {
-        let (keys, index) = self.index.get_or_init(|| {
-            let mut index = PodIndex::default();
-            for (position, (key, budget)) in self.by_key.iter().enumerate() {
-                let labels = budget.selector.iter().flat_map(Selector::equalities);
-                index.insert(Some(&key.namespace), labels, position);
-            }
-            (self.keys().cloned().collect(), index)
-        });
-        index
-            .candidates(&pod.key.namespace, &pod.labels)
-            .filter_map(|position| self.by_key.get_key_value(keys.get(position)?))
-            .filter(|(_, budget)| budget.selects(pod))
-            .collect()
+        self.candidates(pod).filter(|(_, budget)| budget.selects(pod)).collect()
     }
 
-    fn of_namespace(&self, namespace: &Str) -> impl Iterator<Item = (&PodKey, &Budget)> {
-        let from = PodKey::new(namespace.clone(), Str::default());
-        self.by_key.range(from..).take_while(move |(key, _)| key.namespace == *namespace)
+    fn candidates<'a: 'p, 'p>(
+        &'a self,
+        pod: &'p PodInfo,
+    ) -> impl Iterator<Item = (&'a PodKey, &'a Budget)> + 'p {
+        let all = self.by_key.iter();
+        let all = all.map(|(key, it)| (key, it.selector.iter().flat_map(Selector::equalities)));
+        let keys = self.index.candidates(all, &pod.key.namespace, &pod.labels);
+        keys.filter_map(|key| self.by_key.get_key_value(key))
     }
 }
 

@@ -34,7 +34,7 @@ mod owners;
 mod per_node;
 mod placing;
 mod pod_groups;
-mod pod_index;
+pub(crate) mod pod_index;
 mod pod_info;
 mod pod_volumes;
 mod pods;
@@ -148,6 +148,10 @@ pub struct Snapshot {
     matches: RefCell<MatchCounts>,
     /// The pending pods that are nominated for each node, by the node's name.
     nominated: BTreeMap<Str, BTreeMap<Str, Arc<PodInfo>>>,
+    /// The names of these nodes, by the uid of the pod.
+    nominations: BTreeMap<Str, BTreeSet<Str>>,
+    /// The nodes whose pods or nominations have changed since a caller last took this set.
+    touched: NodeSet,
     /// The pods that wait for a node, by their controller.
     waiting: BTreeMap<Manager, BTreeMap<Str, Arc<PodInfo>>>,
     waiting_by_uid: FxHashMap<Str, Arc<PodInfo>>,

@@ -1,9 +1,10 @@
 //! Nodes that are reserved for pending pods: `status.nominatedNodeName`.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
-use super::{PodInfo, Snapshot};
+use super::{NodeSet, PodInfo, Snapshot};
 use crate::api::hold::HOLD;
 use crate::model::{Labels, PodKey, Str};
 
@@ -14,18 +15,37 @@ impl Snapshot {
     #[doc(hidden)]
     pub fn nominate(&mut self, pod: Arc<PodInfo>, node: &Str) {
         if !pod.is_hold() {
+            self.touch(node);
+            self.nominations.entry(pod.uid.clone()).or_default().insert(node.clone());
             self.nominated.entry(node.clone()).or_default().insert(pod.uid.clone(), pod);
         }
     }
 
     /// Cancels the nomination of a pod. Returns whether the pod had one.
     pub(crate) fn withdraw_nomination(&mut self, uid: &str) -> bool {
-        let mut was_nominated = false;
-        self.nominated.retain(|_, pods| {
-            was_nominated |= pods.remove(uid).is_some();
-            !pods.is_empty()
-        });
-        was_nominated
+        let Some(nodes) = self.nominations.remove(uid) else { return false };
+        for node in nodes {
+            self.touch(&node);
+            if let Entry::Occupied(mut pods) = self.nominated.entry(node) {
+                pods.get_mut().remove(uid);
+                if pods.get().is_empty() {
+                    pods.remove();
+                }
+            }
+        }
+        true
+    }
+
+    /// Notes that the room on a node has changed.
+    pub(crate) fn touch(&mut self, node: &str) {
+        if let Some(node) = self.nodes.find(node) {
+            self.touched.insert(node);
+        }
+    }
+
+    /// The nodes whose room has changed since the last call.
+    pub(crate) fn take_touched(&mut self) -> NodeSet {
+        std::mem::take(&mut self.touched)
     }
 
     /// Whether the pod with this uid is nominated for the node.

@@ -66,6 +66,7 @@ impl Snapshot {
     }
 
     fn count(&mut self, pod: &PodInfo, node: NodeIndex, comes: bool) {
+        self.touched.insert(node);
         self.matches.get_mut().update(pod, &self.namespaces, node, comes);
         self.priorities.count(pod.template.priority, node, comes);
         if comes {

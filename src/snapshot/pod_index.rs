@@ -1,27 +1,34 @@
 //! An index that finds the selectors which may match a pod, by the pod's namespace and labels.
 
+use std::sync::OnceLock;
+
 use rustc_hash::FxHashMap;
 
-use crate::model::{Labels, Str};
+use crate::model::{Labels, PodKey, Str};
 
 /// An index of numbered entries, such as selectors. Each entry is filed under what a pod needs to
 /// match it: a namespace, one label, both, or neither.
 ///
 /// An entry that requires several labels is filed under the label with the fewest entries so far.
 /// For example, `app=postgres` may be in a thousand selectors, and `cluster=orders` in only one.
-#[derive(Debug, Default)]
-pub(super) struct PodIndex {
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PodIndex {
     namespaces: FxHashMap<Option<Str>, IndexEntries>,
 }
 
+/// An index of objects that select pods of their own namespace, and rarely change their selectors.
+/// It is built on first use. To outdate it, replace it with the default.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SelectorIndex(OnceLock<(Vec<PodKey>, PodIndex)>);
+
 /// The namespace and the label under which an entry is indexed. They are needed to remove it.
 #[derive(Clone, Debug)]
-pub(super) struct Filing {
+pub(crate) struct Filing {
     namespace: Option<Str>,
     label: Option<(Str, Str)>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct IndexEntries {
     by_label: FxHashMap<(Str, Str), Vec<usize>>,
     unlabelled: Vec<usize>,
@@ -30,7 +37,7 @@ struct IndexEntries {
 impl PodIndex {
     /// Adds an entry that matches only pods with all these labels in `namespace`. None means any
     /// namespace.
-    pub(super) fn insert<'a>(
+    pub(crate) fn insert<'a>(
         &mut self,
         namespace: Option<&Str>,
         labels: impl Iterator<Item = (&'a Str, &'a Str)>,
@@ -48,7 +55,7 @@ impl PodIndex {
         Filing { namespace, label }
     }
 
-    pub(super) fn remove(&mut self, filing: &Filing, entry: usize) {
+    pub(crate) fn remove(&mut self, filing: &Filing, entry: usize) {
         let Some(entries) = self.namespaces.get_mut(&filing.namespace) else {
             return;
         };
@@ -69,7 +76,7 @@ impl PodIndex {
     }
 
     /// Returns each entry that may match a pod with this namespace and these labels, once.
-    pub(super) fn candidates<'a>(
+    pub(crate) fn candidates<'a>(
         &'a self,
         namespace: &Str,
         labels: &'a Labels,
@@ -77,6 +84,27 @@ impl PodIndex {
         let near = self.namespaces.get(&Some(namespace.clone()));
         let all = [near, self.namespaces.get(&None)];
         all.into_iter().flatten().flat_map(|entries| entries.candidates(labels))
+    }
+}
+
+impl SelectorIndex {
+    /// The objects that may select a pod. `all` has each object with the labels that it demands.
+    pub(crate) fn candidates<'a, L: Iterator<Item = (&'a Str, &'a Str)>>(
+        &'a self,
+        all: impl Iterator<Item = (&'a PodKey, L)>,
+        namespace: &Str,
+        labels: &'a Labels,
+    ) -> impl Iterator<Item = &'a PodKey> {
+        let (keys, index) = self.0.get_or_init(|| {
+            let mut keys = Vec::new();
+            let mut index = PodIndex::default();
+            for (key, labels) in all {
+                index.insert(Some(&key.namespace), labels, keys.len());
+                keys.push(key.clone());
+            }
+            (keys, index)
+        });
+        index.candidates(namespace, labels).filter_map(|position| keys.get(position))
     }
 }
 

@@ -291,7 +291,31 @@ impl<'a> View<'a> {
     /// Returns the nodes for which other pods of equal or higher priority are nominated, each with
     /// these pods.
     pub(crate) fn nominated(&self, pod: &PodInfo) -> Vec<(NodeIndex, Vec<Arc<PodInfo>>)> {
-        let nodes = self.snapshot.nominated.iter().filter_map(|(name, others)| {
+        self.nominated_on(pod, self.snapshot.nominated.iter())
+    }
+
+    /// The same for only these nodes.
+    pub(crate) fn nominated_among(
+        &self,
+        pod: &PodInfo,
+        nodes: &NodeSet,
+    ) -> Vec<(NodeIndex, Vec<Arc<PodInfo>>)> {
+        let all = &self.snapshot.nominated;
+        if nodes.len() < all.len() {
+            let own = nodes.iter().filter_map(|node| all.get_key_value(self.nodes().name(node)));
+            return self.nominated_on(pod, own);
+        }
+        let mut found = self.nominated(pod);
+        found.retain(|(node, _)| nodes.contains(*node));
+        found
+    }
+
+    fn nominated_on<'n>(
+        &self,
+        pod: &PodInfo,
+        nodes: impl Iterator<Item = (&'n Str, &'n BTreeMap<Str, Arc<PodInfo>>)>,
+    ) -> Vec<(NodeIndex, Vec<Arc<PodInfo>>)> {
+        let nodes = nodes.filter_map(|(name, others)| {
             let node = self.nodes().find(name)?;
             let before = others.values().filter(|other| {
                 other.template.priority >= pod.template.priority

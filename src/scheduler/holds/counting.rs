@@ -5,8 +5,9 @@
 //! and one that must fit gets it only if its member fits beside the members before it.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
 
 use super::hold::Hold;
 use super::properties::Precedence;
@@ -47,16 +48,31 @@ enum MemberState {
 }
 
 /// Reserves each hold's room in the snapshot, unless a pod of its member already has that room, or
-/// the member no longer fits.
-pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
-    let mut holds: Vec<&mut Hold> = holds.collect();
+/// the member no longer fits. With `skips_untouched`, the holds on nodes that have not changed
+/// since the last count stay as they are.
+pub(super) fn count<'a>(
+    holds: impl Iterator<Item = &'a mut Hold>,
+    cache: &mut Cache,
+    skips_untouched: bool,
+) {
+    let touched = cache.snapshot.take_touched();
+    let nodes = cache.snapshot.nodes();
+    let is_due = |hold: &&mut Hold| {
+        !skips_untouched || nodes.find(&hold.room.node).is_none_or(|node| touched.contains(node))
+    };
+    let mut holds: Vec<&mut Hold> = holds.filter(is_due).collect();
     holds.sort_by_cached_key(|hold| Rank::of(hold, cache));
 
-    let mut ahead_by_node: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();
+    let mut ahead_by_node: FxHashMap<Str, Vec<Arc<PodInfo>>> = FxHashMap::default();
     for hold in holds {
         let ahead = ahead_by_node.entry(hold.room.node.clone()).or_default();
+        let was_displaced = hold.is_displaced;
         let is_counted = take_turn(hold, ahead, cache);
         hold.set_counted(is_counted, &mut cache.snapshot);
+        // The hold has another rank now, so the next count of its node can end differently.
+        if hold.is_displaced != was_displaced {
+            cache.snapshot.touch(&hold.room.node);
+        }
         // The room is still taken, so no pod that waits for it needs to be tried again.
         if is_counted || hold.has_heir_on_node(cache) {
             hold.freed = None;

@@ -95,6 +95,19 @@ pub(super) struct Holds {
     /// Until this time, no further hold gets the high priority: the API server refused such a pod.
     raises_from: Instant,
     pub readiness: Readiness,
+    pub recount: Recount,
+}
+
+/// Which holds the next count looks at.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Recount {
+    /// An event can change any hold.
+    #[default]
+    All,
+    /// The decisions of a turn begin.
+    AllOnce,
+    /// No event arrives between these decisions, so only the nodes that they touch change.
+    TouchedNodes,
 }
 
 /// The member and the node of a hold.
@@ -211,6 +224,7 @@ impl Scheduler {
             hold.volume_ordered_at = old.volume_ordered_at;
             hold.volume_until = old.volume_until;
         }
+        self.cache.snapshot.touch(&key.1);
         self.holds.table.insert(key, hold);
     }
 
@@ -251,7 +265,11 @@ impl Scheduler {
 
     /// Updates the room that holds reserve in the snapshot. Call when a pod gets or loses a node.
     pub(super) fn count_holds(&mut self) {
-        counting::count(self.holds.table.values_mut(), &mut self.cache);
+        let skips_untouched = self.holds.recount == Recount::TouchedNodes;
+        counting::count(self.holds.table.values_mut(), &mut self.cache, skips_untouched);
+        if self.holds.recount == Recount::AllOnce {
+            self.holds.recount = Recount::TouchedNodes;
+        }
     }
 
     /// Requests the hold pods that are needed now. Returns when to call again.
@@ -314,6 +332,7 @@ impl Scheduler {
     /// Ends the purpose of a hold. If a new volume needs the room, the hold stays for that.
     fn give_up_hold(&mut self, key: &HoldKey, now: Instant) {
         let Some(hold) = self.holds.table.get_mut(key) else { return };
+        self.cache.snapshot.touch(&key.1);
         if hold.properties().outlasts_purpose {
             hold.room.purpose = Purpose::Volume;
             hold.changed = now;
@@ -324,6 +343,7 @@ impl Scheduler {
 
     fn end_hold(&mut self, key: &HoldKey, now: Instant) -> Option<Hold> {
         let mut hold = self.holds.table.remove(key)?;
+        self.cache.snapshot.touch(&key.1);
         hold.uncount(&mut self.cache.snapshot);
         hold.freed.take().iter().for_each(|pod| self.wake_after_removal(pod, now));
         Some(hold)

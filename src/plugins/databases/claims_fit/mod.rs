@@ -9,8 +9,8 @@ use super::storage::new_volumes;
 use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{
-    ClusterEvent, Filter, Hint, Instance, Prepared, ReadyFilter, Refusals, Registration, SetPlugin,
-    Status,
+    ClusterEvent, Filter, Hint, Influence, Instance, Prepared, ReadyFilter, Refusals, Registration,
+    SetPlugin, Status,
 };
 use crate::placement::TopologyMemo;
 use crate::snapshot::{NodeSet, PodInfo, View};
@@ -87,5 +87,10 @@ impl Filter for EnoughStorage {
 
     fn compares_nodes(&self) -> bool {
         true
+    }
+
+    /// It never refuses a single node.
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }

@@ -21,9 +21,10 @@ use self::shrinking::{CrowdedAfterShrinking, ShrinkingSet};
 use super::reach::{has_volume, new_host_reaches, reaching_claims_of};
 use crate::api::Mode;
 use crate::framework::{
-    ClusterEvent, Filter, Hint, Prepared, ReadyFilter, Refusals, Status, StorageEvent,
+    ClusterEvent, Filter, Hint, Influence, Prepared, ReadyFilter, Refusals, Status, StorageEvent,
 };
 use crate::groups::Membership;
+use crate::model::Str;
 use crate::placement::{FailureDomains, HOST, TopologyMemo, UnitKind, levels_at_stake, levels_of};
 use crate::planted::{Bug, planted};
 use crate::plugins::demands::demands;
@@ -55,6 +56,8 @@ pub(crate) struct DomainLimits {
 struct LimitFilter<F> {
     limits: LazyCell<DomainLimits, F>,
     has_required_level: bool,
+    kind: UnitKind,
+    namespace: Str,
 }
 
 /// Prepares the filter for the groups in which the pod votes. `kind` selects the groups that count
@@ -72,7 +75,8 @@ pub(crate) fn limit_domains<'a>(
     });
     let Some(has_required_level) = required.max() else { return Prepared::Skip };
     let limits = LazyCell::new(move || DomainLimits::of(pod, view, memo, kind));
-    Prepared::filter(LimitFilter { limits, has_required_level })
+    let namespace = pod.key.namespace.clone();
+    Prepared::filter(LimitFilter { limits, has_required_level, kind, namespace })
 }
 
 /// The nodes that are forbidden for the pod because they would break the limit of a `Required`
@@ -318,6 +322,12 @@ impl<F: FnOnce() -> DomainLimits> Filter for LimitFilter<F> {
 
     fn compares_nodes(&self) -> bool {
         true
+    }
+
+    /// The limits of racks also depend on free room.
+    fn influence(&self, added: &PodInfo) -> Influence {
+        let may_count = self.kind == UnitKind::Racks || added.key.namespace == self.namespace;
+        if self.has_required_level && may_count { Influence::Cluster } else { Influence::None }
     }
 }
 

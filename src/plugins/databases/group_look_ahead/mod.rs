@@ -17,8 +17,8 @@ use super::topology_memo;
 use crate::api::Mode;
 use crate::config::{Base, Point};
 use crate::framework::{
-    ClusterEvent, Filter, Hint, Instance, Prepared, ReadyFilter, Refusals, Registration, SetPlugin,
-    Status,
+    ClusterEvent, Filter, Hint, Influence, Instance, Prepared, ReadyFilter, Refusals, Registration,
+    SetPlugin, Status,
 };
 use crate::groups::Membership;
 use crate::placement::{
@@ -234,6 +234,9 @@ fn relax_until_placeable(
 
 impl Filter for Unplaced {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
+        if nodes.len() < 2 {
+            return;
+        }
         let classes = Classes::new(self.completion.levels.iter(), &self.pinned);
         let mut known: FxHashMap<Class, bool> = FxHashMap::default();
         let is_dead_end = |node: &NodeIndex| {
@@ -250,5 +253,10 @@ impl Filter for Unplaced {
 
     fn compares_nodes(&self) -> bool {
         true
+    }
+
+    /// It never refuses a single node.
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::REASON;
-use crate::framework::{Filter, Refusals, Status};
+use crate::framework::{Filter, Influence, Refusals, Status};
 use crate::groups::Membership;
 use crate::placement::{LevelDomains, TopologyMemo, levels_of};
 use crate::plugins::eligibility::eligible_nodes;
@@ -186,5 +186,10 @@ impl Filter for DeadEnds {
 
     fn compares_nodes(&self) -> bool {
         true
+    }
+
+    /// It never refuses a single node.
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }

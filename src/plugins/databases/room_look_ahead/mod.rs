@@ -9,8 +9,8 @@ use super::domain_limits::{refused_by_required_levels, safest_among};
 use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{
-    ClusterEvent, Filter, Hint, Instance, Prepared, ReadyFilter, Refusals, Registration, SetPlugin,
-    Status,
+    ClusterEvent, Filter, Hint, Influence, Instance, Prepared, ReadyFilter, Refusals, Registration,
+    SetPlugin, Status,
 };
 use crate::model::Str;
 use crate::placement::TopologyMemo;
@@ -97,6 +97,11 @@ impl Filter for LeaveRoom<'_> {
 
     fn compares_nodes(&self) -> bool {
         true
+    }
+
+    /// It never refuses a single node.
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }
 

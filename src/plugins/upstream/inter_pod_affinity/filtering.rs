@@ -7,11 +7,13 @@
 
 use super::key_sums::KeySums;
 use super::{REASON_AFFINITY, REASON_ANTI_AFFINITY, REASON_EXISTING};
-use crate::framework::{Filter, Refusals, Status};
+use crate::framework::{Filter, Influence, Refusals, Status};
 use crate::snapshot::{AffinityTerm, NodeSet, PodInfo, PodQuery, TermKind, View};
 
 /// The nodes that required affinity and anti-affinity allow or forbid for one pod.
-pub(crate) struct AffinityFilter {
+pub(crate) struct AffinityFilter<'a> {
+    pod: &'a PodInfo,
+    view: &'a View<'a>,
     /// The nodes that satisfy the pod's affinity. None if it has no required affinity.
     matching_affinity: Option<NodeSet>,
     /// The nodes that the pod's own anti-affinity forbids.
@@ -20,10 +22,10 @@ pub(crate) struct AffinityFilter {
     excluded_by_others: NodeSet,
 }
 
-impl AffinityFilter {
+impl<'a> AffinityFilter<'a> {
     /// Builds the filter. Returns None if no required term applies to the pod, so that the filter
     /// can be skipped.
-    pub(crate) fn new(pod: &PodInfo, view: &View<'_>) -> Option<Self> {
+    pub(crate) fn new(pod: &'a PodInfo, view: &'a View<'a>) -> Option<Self> {
         let affinity = &pod.template.terms.required_affinity;
         let anti_affinity = &pod.template.terms.required_anti_affinity;
         let excluded_by_others = excluded_by_others(pod, view);
@@ -31,6 +33,8 @@ impl AffinityFilter {
             return None;
         }
         Some(Self {
+            pod,
+            view,
             matching_affinity: (!affinity.is_empty())
                 .then(|| matching_affinity(pod, affinity, view)),
             excluded_by_own_terms: excluded_by_own_terms(anti_affinity, view),
@@ -39,7 +43,7 @@ impl AffinityFilter {
     }
 }
 
-impl Filter for AffinityFilter {
+impl Filter for AffinityFilter<'_> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         // As in kube-scheduler, a node is refused only for the first check that it fails.
         let mut remaining = nodes.clone();
@@ -61,6 +65,14 @@ impl Filter for AffinityFilter {
             remaining.difference_with(&conflicting);
         }
     }
+
+    fn influence(&self, added: &PodInfo) -> Influence {
+        let Self { pod, view, .. } = *self;
+        let mut affinity = pod.template.terms.required_affinity.iter();
+        let is_selected = affinity.any(|term| selects(term, added, view))
+            || terms_between(pod, added, view).next().is_some();
+        if is_selected { Influence::Cluster } else { Influence::None }
+    }
 }
 
 /// The nodes that required anti-affinity forbids for the pod: its own, or that of existing pods.
@@ -68,6 +80,21 @@ pub(crate) fn excluded_by_anti_affinity(pod: &PodInfo, view: &View<'_>) -> NodeS
     let mut nodes = excluded_by_own_terms(&pod.template.terms.required_anti_affinity, view);
     nodes.union_with(&excluded_by_others(pod, view).unwrap_or_default());
     nodes
+}
+
+/// Returns the required anti-affinity terms of either pod that match the other pod.
+pub(crate) fn terms_between<'a>(
+    one: &'a PodInfo,
+    other: &'a PodInfo,
+    view: &View<'_>,
+) -> impl Iterator<Item = &'a AffinityTerm> {
+    let terms = |pod: &'a PodInfo| pod.template.terms.required_anti_affinity.iter();
+    let of_one = terms(one).filter(move |term| selects(term, other, view));
+    of_one.chain(terms(other).filter(move |term| selects(term, one, view)))
+}
+
+fn selects(term: &AffinityTerm, pod: &PodInfo, view: &View<'_>) -> bool {
+    term.matches(&pod.key.namespace, &view.namespace_labels(&pod.key.namespace), &pod.labels)
 }
 
 /// The query for the pods that match a term's namespaces and label selector.

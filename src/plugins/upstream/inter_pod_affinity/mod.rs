@@ -11,7 +11,7 @@ mod wake;
 
 use self::args::InterPodAffinityArgs;
 use self::filtering::AffinityFilter;
-pub(crate) use self::filtering::excluded_by_anti_affinity;
+pub(crate) use self::filtering::{excluded_by_anti_affinity, terms_between};
 use self::scoring::AffinityScore;
 use crate::config::{Base, Point};
 use crate::framework::{

@@ -10,8 +10,8 @@ use self::args::{Added, NodeAffinityArgs};
 use crate::api;
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Filter, Hint, Instance, Normalize, Prepared, ReadyFilter,
-    Refusals, Registration, Score, SetPlugin, Status, Subject, decode_args,
+    Advice, BlockedPod, ClusterEvent, Filter, Hint, Influence, Instance, Normalize, Prepared,
+    ReadyFilter, Refusals, Registration, Score, SetPlugin, Status, Subject, decode_args,
 };
 use crate::model::{NodeTerms, PreferredTerms};
 use crate::plugins::eligibility::RequiredNodeAffinity;
@@ -142,6 +142,10 @@ impl Filter for RequiredFilter<'_> {
             keep_only(self.view.nodes_matching(terms, nodes), REASON_ADDED);
         }
         keep_only(self.required.matching_nodes(self.view, nodes), REASON_POD);
+    }
+
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }
 

@@ -6,8 +6,8 @@ mod tests;
 use crate::api;
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, ReadyFilter,
-    Refusals, Registration, SetPlugin, Status, decode_args,
+    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Influence, Instance, Prepared,
+    ReadyFilter, Refusals, Registration, SetPlugin, Status, decode_args,
 };
 use crate::snapshot::{NodeSet, NodeTable, PodInfo, View};
 
@@ -82,6 +82,10 @@ impl Filter for FeatureFilter<'_> {
             !self.features.iter().all(|one| declared.contains(*one))
         });
         refusals.refuse_all(lacking, Status::unresolvable(REASON));
+    }
+
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }
 

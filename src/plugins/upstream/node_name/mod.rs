@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use crate::api::Pod;
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, ReadyFilter,
-    Refusals, Registration, SetPlugin, Status, decode_args,
+    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Influence, Instance, Prepared,
+    ReadyFilter, Refusals, Registration, SetPlugin, Status, decode_args,
 };
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
@@ -66,5 +66,9 @@ impl Filter for NamedNode {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let others = nodes.iter().filter(|node| Some(*node) != self.0);
         refusals.refuse_all(others, Status::unresolvable(REASON));
+    }
+
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }

@@ -8,10 +8,10 @@ use std::collections::BTreeSet;
 use std::iter::{repeat, zip};
 
 use super::REASON_PODS;
-use crate::framework::{Code, Filter, Refusals, Status, StatusId};
+use crate::framework::{Code, Filter, Influence, Refusals, Status, StatusId};
 use crate::model::{Resources, Str, is_extended_resource_name};
 use crate::plugins::demands::{Demand, demands};
-use crate::snapshot::{NodeSet, View};
+use crate::snapshot::{NodeSet, PodInfo, View};
 
 /// The extended resources that the filter ignores.
 #[derive(Clone, Debug, Default)]
@@ -93,6 +93,10 @@ impl Filter for FitFilter<'_> {
                 refusals.refuse_word(position, alike, status);
             }
         }
+    }
+
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::OwnNode
     }
 }
 

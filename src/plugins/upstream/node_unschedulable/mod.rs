@@ -7,8 +7,8 @@ use std::borrow::Cow;
 
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, ReadyFilter,
-    Refusals, Registration, SetPlugin, Status, Subject, decode_args,
+    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Influence, Instance, Prepared,
+    ReadyFilter, Refusals, Registration, SetPlugin, Status, Subject, decode_args,
 };
 use crate::model::{CORDONED, NO_SCHEDULE, Taint};
 use crate::snapshot::{NodeSet, PodInfo, View};
@@ -97,6 +97,10 @@ impl SetPlugin for NodeUnschedulable {
 impl Filter for Cordoned<'_> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         refusals.refuse_all(nodes.intersection(&self.0), Status::unresolvable(REASON));
+    }
+
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }
 

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ChangedObject, ClusterEvent, Effort, Filter, Hint, Instance, Prepared,
-    ReadyFilter, Refusals, Registration, SetPlugin, Status, StorageEvent, decode_args,
+    Advice, BlockedPod, ChangedObject, ClusterEvent, Effort, Filter, Hint, Influence, Instance,
+    Prepared, ReadyFilter, Refusals, Registration, SetPlugin, Status, StorageEvent, decode_args,
 };
 use crate::model::{PodKey, Str};
 use crate::plugins::node_needs::that_has;
@@ -156,6 +156,10 @@ impl Filter for LimitFilter<'_> {
                 refusals.refuse(node, full);
             }
         }
+    }
+
+    fn influence(&self, added: &PodInfo) -> Influence {
+        if added.volumes.is_empty() { Influence::None } else { Influence::OwnNode }
     }
 }
 

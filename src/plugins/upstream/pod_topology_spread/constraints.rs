@@ -144,11 +144,8 @@ fn equals(key: &Str, value: &Str) -> Requirement {
 /// Combines the selectors of the pod's controller and of the Services that select the pod. If there
 /// are none, the result matches every pod.
 fn default_selector(pod: &PodInfo, owners: &Owners) -> Result<Selector, ConstraintError> {
-    let selects =
-        |map: &&MapSelector| map.iter().all(|(key, value)| pod.labels.get(key) == Some(value));
-    let services = owners.services_of(&pod.key.namespace).filter(selects);
     let mut labels = MapSelector::new();
-    for service in services {
+    for service in owners.services_of(pod) {
         labels.extend(service.clone());
     }
     let owner = pod.template.owner.as_ref().map(|owner| {

@@ -6,15 +6,18 @@ use std::sync::Arc;
 use super::constraints::{Constraint, DO_NOT_SCHEDULE, compile};
 use super::inclusion::Inclusion;
 use super::{REASON_LABEL, REASON_SKEW};
-use crate::framework::{Filter, Refusals, Status};
+use crate::framework::{Filter, Influence, Refusals, Status};
+use crate::model::{Selector, Str};
 use crate::snapshot::{DomainSums, NodeSet, PodInfo, TopologyColumn, View};
 
 /// The hard constraints of a pod, each with the number of matching pods in each domain.
 pub(crate) struct SpreadFilter {
+    namespace: Str,
     counted: Vec<Counted>,
 }
 
 struct Counted {
+    selector: Selector,
     /// The pods that match, by domain.
     pods: DomainSums,
     /// The most matching pods that a domain may already have and still accept the new pod.
@@ -30,7 +33,7 @@ impl SpreadFilter {
             let eligible = eligible(column, &columns, &inclusion, constraint);
             count(pod, view, constraint, column, eligible.as_ref())
         });
-        Self { counted: counted.collect() }
+        Self { namespace: pod.key.namespace.clone(), counted: counted.collect() }
     }
 }
 
@@ -49,6 +52,12 @@ impl Filter for SpreadFilter {
             refusals.refuse_set(&crowded, Status::unschedulable(REASON_SKEW));
             left.difference_with(&crowded);
         }
+    }
+
+    fn influence(&self, added: &PodInfo) -> Influence {
+        let is_counted = added.key.namespace == self.namespace
+            && self.counted.iter().any(|counted| counted.selector.matches(&added.labels));
+        if is_counted { Influence::Cluster } else { Influence::None }
     }
 }
 
@@ -114,7 +123,7 @@ fn count(
     }
     let itself = i64::from(constraint.selector.matches(&pod.labels));
     let limit = i64::from(constraint.max_skew) + least(&pods, constraint, eligible) - itself;
-    Counted { pods, limit }
+    Counted { selector: constraint.selector.clone(), pods, limit }
 }
 
 /// Returns the number of matching pods in the emptiest domain, or 0 if there are fewer domains than

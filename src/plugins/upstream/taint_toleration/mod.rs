@@ -7,9 +7,9 @@ use std::slice::from_ref;
 
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Normalize, Prepared,
-    ReadyFilter, Refusals, Registration, SCORE_MAX, Score, SetPlugin, Status, Subject, decode_args,
-    describe_node,
+    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Influence, Instance, Normalize,
+    Prepared, ReadyFilter, Refusals, Registration, SCORE_MAX, Score, SetPlugin, Status, Subject,
+    decode_args, describe_node,
 };
 use crate::model::{CLOSED_KEY, PREFER_NO_SCHEDULE, Taint, Toleration};
 use crate::plugins::absence::{Absence, OUT_OF_SERVICE, Outage};
@@ -166,6 +166,10 @@ impl Filter for Tainted<'_> {
         let sets = self.0.iter();
         let refused = sets.flat_map(|tainted| nodes.intersection(tainted));
         refusals.refuse_all(refused, Status::unresolvable(REASON));
+    }
+
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }
 

@@ -27,11 +27,12 @@ use self::siblings::Siblings;
 use super::shape::Shape;
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Filter, Hint, Instance, PreBindPlugin, Prepared, Progress,
-    ReadyFilter, Refusals, Registration, ReservePlugin, Score, ScoreRole, SetPlugin, Status,
-    Subject, decode_args,
+    Advice, BlockedPod, ClusterEvent, Filter, Hint, Influence, Instance, PreBindPlugin, Prepared,
+    Progress, ReadyFilter, Refusals, Registration, ReservePlugin, Score, ScoreRole, SetPlugin,
+    Status, Subject, decode_args,
 };
 use crate::model::Str;
+use crate::plugins::upstream::inter_pod_affinity::terms_between;
 use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, PodInfo, Snapshot, View};
 
 pub(crate) const NAME: &str = "VolumeBinding";
@@ -76,6 +77,7 @@ pub(crate) struct VolumeBinding {
 }
 
 struct ClaimFilter<'a> {
+    pod: &'a PodInfo,
     planner: VolumePlanner<'a>,
     siblings: Siblings,
     view: &'a View<'a>,
@@ -93,7 +95,7 @@ impl SetPlugin for VolumeBinding {
             Ok(Some(claims)) => {
                 let siblings = Siblings::of(pod, view);
                 let planner = VolumePlanner::new(pod, claims, &siblings, view);
-                Prepared::filter(ClaimFilter { planner, siblings, view })
+                Prepared::filter(ClaimFilter { pod, planner, siblings, view })
             }
         }
     }
@@ -165,6 +167,14 @@ impl Filter for ClaimFilter<'_> {
             if let Some(Err(status)) = class.iter().next().map(check) {
                 refusals.refuse_set(&class, status);
             }
+        }
+    }
+
+    /// Other pods matter only through anti-affinity: see [`siblings`].
+    fn influence(&self, added: &PodInfo) -> Influence {
+        match terms_between(self.pod, added, self.view).next() {
+            Some(_) => Influence::Cluster,
+            None => Influence::None,
         }
     }
 }

@@ -23,7 +23,7 @@ use super::claims::{self, is_reached};
 use crate::framework::Status;
 use crate::model::PodKey;
 use crate::plugins::eligibility::nodes_without_affinity;
-use crate::plugins::upstream::inter_pod_affinity::excluded_by_anti_affinity;
+use crate::plugins::upstream::inter_pod_affinity::{excluded_by_anti_affinity, terms_between};
 use crate::snapshot::volumes::VolumeSource;
 use crate::snapshot::{AffinityTerm, Domain, NodeIndex, NodeSet, PodInfo, TopologyColumn, View};
 
@@ -105,22 +105,6 @@ pub(super) fn is_lost(node: &str, pod: &PodInfo, siblings: &Siblings, view: &Vie
         return true;
     };
     siblings.keep(node) || excluded_by_anti_affinity(pod, view).contains(node)
-}
-
-/// Returns the required anti-affinity terms of either pod that match the other pod.
-fn terms_between<'a>(
-    one: &'a PodInfo,
-    other: &'a PodInfo,
-    view: &View<'_>,
-) -> impl Iterator<Item = &'a AffinityTerm> {
-    let speaks = |term: &AffinityTerm, of: &PodInfo| {
-        let labels = view.namespace_labels(&of.key.namespace);
-        term.matches(&of.key.namespace, &labels, &of.labels)
-    };
-    let of_one = one.template.terms.required_anti_affinity.iter().filter(move |t| speaks(t, other));
-    let of_other =
-        other.template.terms.required_anti_affinity.iter().filter(move |t| speaks(t, one));
-    of_one.chain(of_other)
 }
 
 impl Ties {

@@ -10,8 +10,8 @@ use itertools::Itertools;
 
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, ReadyFilter,
-    Refusals, Registration, SetPlugin, Status, StorageEvent, decode_args,
+    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Influence, Instance, Prepared,
+    ReadyFilter, Refusals, Registration, SetPlugin, Status, StorageEvent, decode_args,
 };
 use crate::model::{Labels, PodKey, Str};
 use crate::plugins::node_needs::that_has_unlike;
@@ -121,6 +121,10 @@ impl Filter for ZoneFilter<'_> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let outside = nodes.iter().filter(|node| !self.passes(&self.table.info(*node).labels));
         refusals.refuse_all(outside, Status::unresolvable(REASON));
+    }
+
+    fn influence(&self, _: &PodInfo) -> Influence {
+        Influence::None
     }
 }
 
