@@ -60,9 +60,9 @@ impl Census {
         &self,
         view: &View<'a>,
         domains: &FailureDomains,
+        promoters: &Promoters<'_>,
         keys: impl IntoIterator<Item = &'k GroupKey>,
     ) -> Vec<GroupStanding<'a>> {
-        let promoters = Promoters::new(view);
         let keys = keys.into_iter().filter(|key| is_shown(view, key));
         let groups = keys.filter_map(|key| GroupStanding::counted(view, domains, key, self));
         let is_now = self.purpose != Purpose::Placement;

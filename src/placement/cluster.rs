@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::census::Census;
 use super::domains::FailureDomains;
 use super::map::{DECLARED, StoppingDomains, stops_without};
+use super::promoters::Promoters;
 use super::risk::{GroupHosts, Losses, PairRisk, Risk};
 use super::standing::GroupStanding;
 use super::stops::{Rating, Stops};
@@ -97,7 +98,7 @@ impl<'a> ClusterStanding<'a> {
     ) -> Self {
         let keys = census.keys(view, None, usize::MAX).into_iter();
         let keys = keys.filter(|key| namespace.is_none_or(|namespace| key.namespace == namespace));
-        let groups = census.groups(view, domains, keys);
+        let groups = census.groups(view, domains, &Promoters::new(view), keys);
         let mut totals = Totals::default();
         groups.iter().for_each(|group| totals.add(group, &Stops::of(group, domains), domains));
         Self { groups, totals, census }
@@ -108,6 +109,7 @@ impl<'a> ClusterStanding<'a> {
         &self,
         view: &View<'v>,
         domains: &FailureDomains,
+        promoters: &Promoters<'_>,
         pods: &[Arc<PodInfo>],
     ) -> Vec<GroupStanding<'v>> {
         let own: BTreeSet<GroupKey> =
@@ -115,7 +117,7 @@ impl<'a> ClusterStanding<'a> {
         let is_client =
             |it: &&GroupStanding<'_>| it.dependencies.iter().any(|it| own.contains(&it.key));
         let keys = self.groups.iter().filter(is_client).map(|it| &it.key).chain(&own);
-        self.census.groups(view, domains, BTreeSet::from_iter(keys))
+        self.census.groups(view, domains, promoters, BTreeSet::from_iter(keys))
     }
 
     /// What the loss of any hosts does to these groups.
@@ -221,7 +223,7 @@ impl Survey {
         let keys = self.census.keys(view, self.last.as_ref(), groups_max);
         self.last = keys.last().copied().cloned();
         let is_unfinished = keys.len() == groups_max;
-        for group in self.census.groups(view, domains, keys) {
+        for group in self.census.groups(view, domains, &Promoters::new(view), keys) {
             let stops = Stops::of(&group, domains);
             self.totals.add(&group, &stops, domains);
             visit(&group, &stops);

@@ -38,7 +38,7 @@ pub(crate) use health::{DownReason, Health};
 pub(crate) use infrastructure::{Declaration, DeclaredDomain, InfrastructureError};
 pub(crate) use map_health::{DatabaseHealth, MapHealth};
 pub(crate) use memo::TopologyMemo;
-pub(crate) use promoters::{OPERATOR_RUNS, Promoter, Promoters, REPLACED_AFTER};
+pub(crate) use promoters::{OPERATOR_RUNS, OperatorPods, Promoter, Promoters, REPLACED_AFTER};
 pub(crate) use quota::Quota;
 pub(crate) use serving::{Serves, UnmetRequirement};
 pub(crate) use standing::{DomainMembers, GroupStanding, LevelStanding, levels_of};

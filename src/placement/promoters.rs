@@ -6,6 +6,7 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use super::{Gap, GroupStanding, Health};
 use crate::groups::{Definition, Primary};
@@ -21,7 +22,17 @@ const NAME_LABEL: &str = "app.kubernetes.io/name";
 
 pub(crate) struct Promoters<'a> {
     view: &'a View<'a>,
-    found: RefCell<BTreeMap<Vec<Str>, Option<Promoter>>>,
+    known: OperatorPods,
+}
+
+/// What the searches have found, by the names of the operator. A forecast gives a pod that moves
+/// its old uid, so all states of its cluster share this.
+#[derive(Clone, Default)]
+pub(crate) struct OperatorPods(Rc<RefCell<BTreeMap<Vec<Str>, Option<Deployment>>>>);
+
+struct Deployment {
+    name: String,
+    uids: Vec<Str>,
 }
 
 /// An operator that the input shows.
@@ -35,7 +46,11 @@ pub(crate) struct Promoter {
 
 impl<'a> Promoters<'a> {
     pub(crate) fn new(view: &'a View<'a>) -> Self {
-        Self { view, found: RefCell::default() }
+        Self::knowing(view, OperatorPods::default())
+    }
+
+    pub(crate) fn knowing(view: &'a View<'a>, known: OperatorPods) -> Self {
+        Self { view, known }
     }
 
     /// None if no operator promotes the members, or the input does not show it.
@@ -48,7 +63,14 @@ impl<'a> Promoters<'a> {
         if names.is_empty() {
             return None;
         }
-        self.found.borrow_mut().entry(names.to_vec()).or_insert_with(|| self.find(names)).clone()
+        let mut known = self.known.0.borrow_mut();
+        let found = known.entry(names.to_vec()).or_insert_with(|| self.find(names)).as_ref()?;
+        let snapshot = self.view.snapshot();
+        let nodes = found.uids.iter().filter_map(|uid| {
+            let (pod, node) = snapshot.pod(uid).zip(snapshot.node_of(uid))?;
+            (!Health::of(self.view, pod, node).is_down()).then_some(node)
+        });
+        Some(Promoter { name: found.name.clone(), nodes: nodes.collect() })
     }
 
     /// Gives a group its operator, and notes if the group cannot fail over now.
@@ -59,7 +81,7 @@ impl<'a> Promoters<'a> {
         group
     }
 
-    fn find(&self, names: &[Str]) -> Option<Promoter> {
+    fn find(&self, names: &[Str]) -> Option<Deployment> {
         let snapshot = self.view.snapshot();
         let is_operator = |pod: &PodInfo| {
             let is_named = |name: &Str| {
@@ -79,10 +101,8 @@ impl<'a> Promoters<'a> {
         let sets = pods.iter().filter_map(|pod| Some(pod.template.owner.as_ref()?.name.as_str()));
         let name = sets.map(|set| set.rsplit_once('-').map_or(set, |(name, _)| name)).min();
         let name = name.or_else(|| scaled_down.next())?;
-        let nodes = pods.iter().filter_map(|pod| {
-            snapshot.node_of(&pod.uid).filter(|node| !Health::of(self.view, pod, *node).is_down())
-        });
-        Some(Promoter { name: name.to_owned(), nodes: nodes.collect() })
+        let uids = pods.iter().map(|pod| pod.uid.clone()).collect();
+        Some(Deployment { name: name.to_owned(), uids })
     }
 }
 

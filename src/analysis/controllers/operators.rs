@@ -2,7 +2,7 @@
 //! PodDisruptionBudget refuses its eviction. Presets say how operators differ.
 
 use crate::groups::{Applies, Membership, OwnedBudget, Primary};
-use crate::model::{Labels, Str};
+use crate::model::{Labels, Selector, Str};
 use crate::placement::{GroupStanding, Health, Promoters};
 use crate::safety::is_operator_paused;
 use crate::snapshot::{Group, Member, PodInfo, View};
@@ -213,7 +213,6 @@ pub(crate) fn is_released_if_healthy(
 /// Whether a pod runs that denies evictions and has the operator restart the members instead.
 pub(crate) fn is_bypassed(view: &View<'_>, budget: &OwnedBudget) -> bool {
     let labels = &budget.bypassed_by;
-    let has_all =
-        |pod: &PodInfo| labels.iter().all(|(key, value)| pod.labels.get(key) == Some(value));
-    !labels.is_empty() && view.snapshot().pods().any(|(pod, _)| pod.ready && has_all(pod))
+    let selector = Selector::from_map(&labels.clone().into());
+    !labels.is_empty() && view.snapshot().selected_anywhere(&selector).iter().any(|pod| pod.ready)
 }

@@ -84,7 +84,10 @@ fn is_known_to_scale(pod: &PodInfo) -> bool {
 }
 
 impl<'a> BudgetIndex<'a> {
-    pub(crate) fn new(budgets: &'a [PodDisruptionBudget], view: &View<'_>) -> Self {
+    pub(crate) fn new(
+        budgets: impl IntoIterator<Item = &'a PodDisruptionBudget>,
+        view: &View<'_>,
+    ) -> Self {
         let mut found = Self { all: Vec::new(), of_pod: FxHashMap::default() };
         for object in budgets {
             // Skip a budget without a selector, which covers no pod, and a budget with an invalid

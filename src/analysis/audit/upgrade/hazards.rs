@@ -234,10 +234,16 @@ fn add_weak_budgets(
             }
             // Report a loose budget only if all members are up, because operators change their
             // budgets while members are down.
-            Some(Weakness::TooLoose { at_once, names }) if group.availability.lost == 0 => (
-                format!("{} allows {at_once} evictions at once", words::names(&names)),
-                "let the PodDisruptionBudgets allow only one eviction at a time".to_owned(),
-            ),
+            Some(Weakness::TooLoose { at_once, names }) if group.availability.lost == 0 => {
+                let (allow, remedy) = match names.len() {
+                    1 => {
+                        ("allows", "let the PodDisruptionBudget allow only one eviction at a time")
+                    }
+                    _ => ("together allow", "give all members one PodDisruptionBudget instead"),
+                };
+                let names = words::names(&names);
+                (format!("{names} {allow} {at_once} evictions at once"), remedy.to_owned())
+            }
             _ => continue,
         };
         let name = group.key.to_string();

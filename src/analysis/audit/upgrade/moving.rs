@@ -1,19 +1,20 @@
 //! The copy of the cluster in which an upgrade is simulated. Pods that one drain has moved stay on
 //! their new nodes for the next drain.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::platforms::Treatment;
 use super::{Upgrade, UpgradeReport};
 use crate::analysis::controllers::{has_successor, with_role_of};
+use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::longhorn;
 use crate::analysis::explain::renamed;
 use crate::analysis::forecast::{Forecast, Scheduling};
 use crate::api::{self, Change};
 use crate::model::{Labels, PodKey, Str};
-use crate::placement::ClusterStanding;
-use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, Snapshot};
+use crate::placement::{ClusterStanding, OperatorPods};
+use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, Snapshot, View};
 
 /// The state of one simulated upgrade, which drains the nodes in one particular order.
 pub(super) struct Rollout<'a> {
@@ -23,6 +24,9 @@ pub(super) struct Rollout<'a> {
     pub standing: &'a ClusterStanding<'a>,
     pub treatments: &'a BTreeMap<Str, Treatment>,
     pub seed: u64,
+    /// The place of each budget among those of the question.
+    budgets: BTreeMap<PodKey, usize>,
+    pub operators: OperatorPods,
     pub cluster: Snapshot,
     /// The pods that wait for a node: those that were pending before the upgrade, and evicted pods,
     /// each as it was on its last node.
@@ -42,17 +46,33 @@ impl<'a> Rollout<'a> {
         let cluster = upgrade.snapshot_of(upgrade.objects);
         // Pods that are pending already compete for each node that returns.
         let absent = pending(&cluster);
+        let budgets = upgrade.question.budgets.unwrap_or_default().iter().map(api::Object::key);
         Self {
             upgrade,
             today,
             standing,
             treatments,
             seed,
+            budgets: budgets.zip(0..).collect(),
+            operators: OperatorPods::default(),
             cluster,
             absent,
             placements: 0,
             has_lacked_room: false,
         }
+    }
+
+    /// The budgets that select these pods. A drain asks no others, and an index of all for each
+    /// node would be quadratic.
+    pub(super) fn budgets_of<'p>(
+        &self,
+        view: &View<'_>,
+        pods: impl Iterator<Item = &'p Arc<PodInfo>>,
+    ) -> BudgetIndex<'a> {
+        let keys = pods.flat_map(|pod| view.snapshot().budgets().selecting(pod).into_keys());
+        let places = BTreeSet::from_iter(keys.filter_map(|key| self.budgets.get(key)));
+        let all = self.upgrade.question.budgets.unwrap_or_default();
+        BudgetIndex::new(places.into_iter().map(|place| &all[*place]), view)
     }
 
     /// Schedules the pods that have no node.

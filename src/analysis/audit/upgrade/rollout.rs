@@ -1,5 +1,6 @@
 //! Simulates the drains of an upgrade in one order of the nodes, and reports their obstacles.
 
+use std::slice;
 use std::sync::Arc;
 
 use super::super::blocked_nodes::{Blocked, findings};
@@ -19,8 +20,8 @@ use crate::analysis::local_data::Wipe;
 use crate::analysis::rendering::is_block_doubted;
 use crate::analysis::words;
 use crate::model::Str;
-use crate::placement::GroupStanding;
-use crate::snapshot::{NodeIndex, PodInfo};
+use crate::placement::{GroupStanding, Promoters};
+use crate::snapshot::{Group, NodeIndex, PodInfo};
 use crate::steps::{Command, Label, Step};
 
 /// How long a node is assumed to be down for its upgrade. The simulator's timelines assume the
@@ -66,8 +67,9 @@ impl Rollout<'_> {
         report.pending_pods.extend(self.homeless().map(|pod| pod.key.to_string()));
         let view = &self.cluster.view();
         let domains = &self.today.topology.domains(view);
+        let promoters = &Promoters::knowing(view, self.operators.clone());
         for pod in self.homeless() {
-            let groups = self.standing.affected_by(view, domains, std::slice::from_ref(pod));
+            let groups = self.standing.affected_by(view, domains, promoters, slice::from_ref(pod));
             for name in view.memberships(pod).iter().map(|own| own.key.to_string()) {
                 if report.stranded.iter().all(|it| it.object != name) {
                     report.stranded.push(Obstacle::new(Kind::Pending, name, "", ""));
@@ -97,9 +99,12 @@ impl Rollout<'_> {
     ) -> Outcome {
         let view = &self.cluster.view();
         let domains = &self.today.topology.domains(view);
-        let groups = self.standing.affected_by(view, domains, &pods);
-        let budgets = BudgetIndex::new(self.upgrade.question.budgets.unwrap_or_default(), view);
+        let promoters = Promoters::knowing(view, self.operators.clone());
+        let groups = self.standing.affected_by(view, domains, &promoters, &pods);
+        let members = groups.iter().flat_map(|group| group.pods.pods());
+        let budgets = self.budgets_of(view, pods.iter().chain(members));
         let drains = Drains {
+            promoters,
             dependents: Dependents::of(&groups),
             ..Drains::new(Scheduling { view, domains, ..self.today }, &budgets)
         };
@@ -139,7 +144,7 @@ impl Rollout<'_> {
                 report.doubted_blocks.insert(blocked_by.clone());
             }
             if !report.has(true, &blocked_by) {
-                report.add(self.explain(held, &drains, &groups, report), order);
+                report.add(self.explain(held, &drains, report), order);
             }
             report.add_blocked_node(&blocked_by, node);
         }
@@ -159,13 +164,7 @@ impl Rollout<'_> {
 
     /// Describes a blocked drain as an obstacle. The remedy is the one that the audit gives, unless
     /// an earlier drain of this upgrade has caused the block.
-    fn explain(
-        &self,
-        held: Held,
-        drains: &Drains<'_>,
-        groups: &[GroupStanding<'_>],
-        report: &UpgradeReport,
-    ) -> Obstacle {
+    fn explain(&self, held: Held, drains: &Drains<'_>, report: &UpgradeReport) -> Obstacle {
         let drain = &held.drain.clone();
         let remedy = match &drain.awaited_host {
             Some(host)
@@ -195,7 +194,9 @@ impl Rollout<'_> {
         let covered = held.budgets().iter().map(|place| drains.budgets.get(*place).pods());
         let fit_apart = covered.max().unwrap_or(0) as usize <= today.nodes().present().len();
         let blocked = Blocked::new(drains, held, None);
-        let remedies = Remedies::of(question, &self.cluster);
+        // The user follows the advice before the upgrade, so it is about today's cluster.
+        let remedies = Remedies::of(question, today);
+        let groups = &self.standing.groups;
         let finding = findings(blocked.as_slice(), drains.budgets, groups, &remedies).pop();
         let Some((blocked, finding)) = blocked.zip(finding) else { return obstacle };
         obstacle.database = finding.group;
@@ -235,8 +236,11 @@ impl Rollout<'_> {
     fn blocks_as_first(&self, drain: &Drain) -> bool {
         let view = self.today.view;
         let Some(node) = view.nodes().find(&drain.node) else { return false };
-        let budgets = BudgetIndex::new(self.upgrade.question.budgets.unwrap_or_default(), view);
-        let drains = Drains::new(self.today, &budgets);
+        let groups = view.pods_on(node).flat_map(|pod| view.memberships(pod));
+        let groups = groups.filter_map(|it| view.snapshot().groups().get(&it.key));
+        let budgets = self.budgets_of(view, view.pods_on(node).chain(groups.flat_map(Group::pods)));
+        let promoters = Promoters::knowing(view, self.operators.clone());
+        let drains = Drains { promoters, ..Drains::new(self.today, &budgets) };
         let outcome = Course::play(&drains, &[node], &Variation::default(), None);
         outcome.held.iter().any(|held| held.drain.blocked_by == drain.blocked_by)
     }
@@ -291,7 +295,10 @@ fn add_stops(
             report.add(Obstacle::new(Kind::Stops, name, because, &creation(&[group])), order);
         } else if stops {
             let because = "the drain leaves it too few members";
-            let remedy = "get all members ready, and let its PodDisruptionBudget allow 1 eviction";
+            let remedy = match group.pods.pods().any(has_budget) {
+                true => "get all members ready, and let its PodDisruptionBudget allow 1 eviction",
+                false => "first get all members ready",
+            };
             report.add(Obstacle::new(Kind::Stops, name, because, remedy), order);
         } else if let Some(doubt) = doubt
             && must_serve(group)
