@@ -267,8 +267,9 @@ impl<'a> World<'a> {
 
         if let ObjectChange::Pod(pod) = change {
             self.budgets.touch(&pod.key().namespace);
-            if let Some(replica) = self.owners.get(pod.uid()) {
-                self.review(*replica);
+            if let Some(&replica) = self.owners.get(pod.uid()) {
+                self.recount(replica);
+                self.review(replica);
             }
         }
         self.schedulers.observe(self.now, event);

@@ -1,6 +1,6 @@
 //! Nodes that lose power and return, and the node controller that reacts to it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::kubelet::{is_terminating, timestamp};
@@ -75,7 +75,7 @@ impl World<'_> {
             let timer = Timer::NodeMissed { node: node.clone(), boots: host.boots };
             self.after(GRACE_PERIOD, timer);
         }
-        self.review_members();
+        self.review_members(nodes);
     }
 
     pub(super) fn power_on(&mut self, nodes: &[Str]) {
@@ -97,7 +97,7 @@ impl World<'_> {
                 }
             }
         }
-        self.review_members();
+        self.review_members(nodes);
     }
 
     pub(super) fn on_node_missed(&mut self, node: &Str, boots: u32) {
@@ -160,9 +160,14 @@ impl World<'_> {
         self.publish_pools();
     }
 
-    fn review_members(&mut self) {
+    /// Reviews the members on these nodes, and those without a node, whose volumes may be there.
+    fn review_members(&mut self, nodes: &[Str]) {
+        let pods = nodes.iter().flat_map(|node| self.pods_on(node));
+        let there = BTreeSet::from_iter(pods.filter_map(|it| self.owners.get(&it.uid).copied()));
         for replica in self.script.groups.values().flatten() {
-            if self.slots[*replica].is_wanted {
+            let slot = &self.slots[*replica];
+            let is_homeless = slot.pod.is_none() || slot.pending_since.is_some();
+            if slot.is_wanted && (is_homeless || there.contains(replica)) {
                 self.review(*replica);
             }
         }

@@ -32,7 +32,7 @@ pub(super) struct Slot {
     has_lost_disk: bool,
     /// How many pods it has had.
     generation: u32,
-    pending_since: Option<Instant>,
+    pub pending_since: Option<Instant>,
 }
 
 impl<'a> World<'a> {
@@ -87,6 +87,7 @@ impl<'a> World<'a> {
         for replica in workload.replicas.clone() {
             let ordinal = self.script.replicas[replica].ordinal;
             self.slots[replica].is_wanted = ordinal < replicas;
+            self.recount(replica);
             if ordinal < replicas {
                 self.create_pod(replica);
             } else {
@@ -217,6 +218,7 @@ impl<'a> World<'a> {
         if is_gone {
             self.owners.remove(&pod.uid);
         }
+        self.recount(index);
         let slot = &mut self.slots[index];
         if slot.pod.as_ref() != Some(pod) || !(is_gone || replica.controller == Controller::NewName)
         {

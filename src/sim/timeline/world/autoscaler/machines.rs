@@ -124,6 +124,7 @@ impl World<'_> {
                 && self.is_daemon(&pod)
             {
                 self.slots[replica].is_wanted = false;
+                self.recount(replica);
             }
             self.remove_pod(&pod);
         }
