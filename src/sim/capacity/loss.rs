@@ -68,7 +68,7 @@ impl Planner<'_> {
             |node: &api::Node| loss.is_of_hosts || !loss.nodes.contains(&node.metadata.name);
         let pending = cluster.pods.iter().filter(|pod| pod.spec.node_name.is_empty());
         let pools = Pool::all(self, can_grow, pending);
-        let simulate = |cluster| {
+        let simulate = |cluster, _| {
             (self.progress)();
             let (mut shortfall, _) =
                 Trial::start(self, cluster, self.simulation.seed)?.judge(&lost);

@@ -16,9 +16,9 @@ use self::pools::Pool;
 pub(crate) use self::room::ZoneRoom;
 use self::room::Zones;
 pub(crate) use self::template::NewDatabase;
-use self::trial::Shortfall;
 pub(super) use self::trial::Trial;
 pub(crate) use self::trial::{NamedDomain, Obstacle};
+use self::trial::{Rank, Shortfall};
 use super::error::SimulationError;
 use super::simulation::Simulation;
 use crate::api::Objects;
@@ -143,10 +143,14 @@ impl Planner<'_> {
         let seeds = if caveats.pending_before > 0 { SEEDS_WITH_PENDING } else { 1 };
         let pools = Pool::all(self, |_| true, template.pods.iter());
         let search = |count| {
-            NodePlan::search(&self.simulation.objects, &pools, |cluster| {
-                let seeds = (0..seeds).map(|offset| self.simulation.seed.wrapping_add(offset));
-                let all = seeds.map(|seed| self.place(cluster.clone(), template, count, seed));
-                let all = all.collect::<Result<Vec<_>, _>>()?;
+            NodePlan::search(&self.simulation.objects, &pools, |cluster, bound| {
+                let mut all = Vec::new();
+                for seed in (0..seeds).map(|offset| self.simulation.seed.wrapping_add(offset)) {
+                    all.push(self.place(cluster.clone(), template, count, seed, bound)?);
+                    if all.iter().any(|it| it.exceeds(bound)) {
+                        break;
+                    }
+                }
                 Ok(all.into_iter().max_by_key(Shortfall::rank).unwrap_or_default())
             })
         };
@@ -166,13 +170,14 @@ impl Planner<'_> {
         Ok((plan, caveats))
     }
 
-    /// Places so many copies. It ends after one with a pending pod.
+    /// Places so many copies. It ends after one with a pending pod, or beyond `bound`.
     fn place(
         &self,
         cluster: Objects,
         template: &NewDatabase,
         count: usize,
         seed: u64,
+        bound: Option<Rank>,
     ) -> Result<Shortfall, SimulationError> {
         (self.progress)();
         let mut trial = Trial::start(self, cluster, seed)?;
@@ -182,6 +187,8 @@ impl Planner<'_> {
             total.add(trial.place(pods));
             if total.pending > 0 {
                 total.copies_left = left;
+            }
+            if total.pending > 0 || total.exceeds(bound) {
                 break;
             }
         }

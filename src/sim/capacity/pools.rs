@@ -29,6 +29,8 @@ pub(super) struct Pool<'a> {
     pub name: Str,
     pub zone: Str,
     pub template: &'a api::Node,
+    /// The millicores and the GiB of memory of a node.
+    pub size: (i64, i64),
     cluster: &'a Objects,
 }
 
@@ -52,21 +54,23 @@ impl<'a> Pool<'a> {
             let name = POOL_LABELS.iter().find_map(|key| labels.get(key));
             let zone = labels.get(ZONE).cloned().unwrap_or_default();
             let size = Resources::from_amounts(&template.status.allocatable);
+            let size = (size.milli_cpu, size.memory >> 30);
             let taints = template.spec.taints.iter().filter(|taint| !taint.is_passing());
             let kind = (
-                (!labels.contains_key(CONTROL_PLANE), size.milli_cpu, size.memory >> 30),
+                (!labels.contains_key(CONTROL_PLANE), size),
                 (name, zone.clone()),
                 Vec::from_iter(keys.iter().map(|key| labels.get(key))),
                 Vec::from_iter(taints),
             );
             let name = name.cloned().unwrap_or_else(|| stem(node).trim_end_matches('-').into());
-            pools.entry(kind).or_insert(Self { name, zone, template, cluster });
+            pools.entry(kind).or_insert(Self { name, zone, template, size, cluster });
         }
         pools.into_values().collect()
     }
 
-    /// Adds nodes with the drivers, the DaemonSets and the local disks of the template.
-    pub(crate) fn grow(&self, objects: &mut Objects, count: usize) {
+    /// Adds nodes with the drivers, the DaemonSets and the local disks of the template. Returns
+    /// their names.
+    pub(crate) fn grow(&self, objects: &mut Objects, count: usize) -> Vec<Str> {
         let ObjectMeta { name: old, labels, .. } = &self.template.metadata;
         let is_old = |value: &Str| value == old || Some(value) == labels.get(HOST);
         let cluster = self.cluster;
@@ -82,7 +86,8 @@ impl<'a> Pool<'a> {
         let mut storage = cluster.csi_storage_capacities.clone();
         storage.retain_mut(|pool| hosts_of_storage(pool).any(|host| is_old(host)));
 
-        for name in next_names(old, &objects.nodes).take(count) {
+        let names = Vec::from_iter(next_names(old, &objects.nodes).take(count));
+        for name in &names {
             let rename = |meta: &mut ObjectMeta| {
                 meta.name = format!("{}-{name}", meta.name).into();
                 meta.uid = meta.key().to_string().into();
@@ -112,6 +117,7 @@ impl<'a> Pool<'a> {
                 objects.csi_storage_capacities.push(pool);
             }
         }
+        names
     }
 }
 

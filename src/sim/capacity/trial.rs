@@ -53,7 +53,12 @@ pub(in crate::sim) struct Shortfall {
     pub first_pending: Option<String>,
     pub refusal: Option<String>,
     pub unknown: BTreeSet<String>,
+    /// The nodes that the other pods have got.
+    pub nodes: BTreeSet<Str>,
 }
+
+/// How bad a [`Shortfall`] is. Lower is better, and further pods can only raise it.
+pub(in crate::sim) type Rank = (usize, usize, bool, usize);
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct NamedDomain {
@@ -217,6 +222,7 @@ impl<'a> Trial<'a> {
             backlog: self.backlog,
             first_pending: pending().next().map(|pod| pod.key().to_string()),
             refusal,
+            nodes: pods().map(|pod| pod.spec.node_name.clone()).collect(),
             ..Shortfall::default()
         };
 
@@ -286,11 +292,15 @@ impl Shortfall {
         self.first_pending = self.first_pending.take().or(other.first_pending);
         self.refusal = self.refusal.take().or(other.refusal);
         self.unknown.extend(other.unknown);
+        self.nodes.extend(other.nodes);
     }
 
-    /// Lower is better.
-    pub(crate) fn rank(&self) -> (usize, usize, bool, usize) {
+    pub(crate) fn rank(&self) -> Rank {
         (self.copies_left, self.pending, self.obstacle.is_some(), self.stops)
+    }
+
+    pub(super) fn exceeds(&self, bound: Option<Rank>) -> bool {
+        bound.is_some_and(|bound| self.rank() > bound)
     }
 
     pub(crate) fn is_none(&self) -> bool {

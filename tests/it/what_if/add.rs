@@ -44,6 +44,22 @@ fn no_number_of_nodes_makes_a_majority_safe_in_two_zones() {
 
 #[test]
 #[ignore = "needs an optimized build"]
+fn large_nodes_are_advised_before_more_small_ones() {
+    let pools = "pools: [{name: s, zones: {a: 2, b: 1, c: 1}, cpu: 2, memory: 8Gi}, \
+                 {name: l, zones: {a: 1, b: 1}, cpu: 8, memory: 32Gi}, \
+                 {name: m, zones: {c: 1}, cpu: 4, memory: 16Gi}]";
+    let database = "databases: [{engine: postgresql, size: 2, cpu: 3, memory: 2Gi}]";
+    let (pools, database) = (experiment("sizes.yaml", pools), experiment("pair.yaml", database));
+
+    let found = answer(&format!("what-if add {database} --count 13 --snapshot {pools}"));
+
+    // 26 members: five fit today, and a large node takes two.
+    let added = found["nodes"]["add"].as_array().unwrap();
+    assert_eq!(added.iter().map(|it| it["count"].as_u64().unwrap()).sum::<u64>(), 11);
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
 fn new_nodes_lose_the_room_of_their_daemon_sets() {
     let added = |more: &str| {
         let line = format!("what-if add etcd.yaml --count 19 --snapshot one.yaml {more}");
