@@ -69,11 +69,7 @@ impl Guard {
 
     pub(super) async fn review(&self, review: &Review) -> AdmissionResult {
         let pod = review.key();
-        // `kubectl drain --dry-run=server` says so only in the Eviction.
-        let eviction: Value = serde_json::from_str(review.object.get()).unwrap_or_default();
-        let is_dry_run = review.dry_run || eviction["deleteOptions"]["dryRun"][0].is_string();
-
-        let outcome = timeout(REVIEW_TIMEOUT, self.decide(&pod, is_dry_run)).await;
+        let outcome = timeout(REVIEW_TIMEOUT, self.decide(&pod, review.dry_run)).await;
         let (label, answer) =
             match outcome.unwrap_or_else(|elapsed| Err(elapsed.to_string().into())) {
                 Ok(Outcome::Ruled(Ruling::Pass)) => ("passed", AdmissionResult::Allow),

@@ -3,6 +3,7 @@
 
 mod api;
 mod authority;
+mod bodies;
 mod front_proxy;
 mod guard;
 mod members;
@@ -20,6 +21,7 @@ use tokio::net::TcpListener;
 
 use self::api::Api;
 use self::authority::Authority;
+use self::bodies::Bodies;
 use self::front_proxy::FrontProxy;
 use self::guard::Guard;
 use self::server::Routes;
@@ -125,7 +127,7 @@ pub(super) fn start(
         .then(|| Api::new(FrontProxy::start(client.clone(), tasks), questions.clone()));
     let webhook = settings.webhook.map(|webhook| Webhook::new(webhook, presets, questions, leader));
 
-    let routes = Arc::new(Routes { webhook, guard, api, is_ending });
+    let routes = Arc::new(Routes { webhook, guard, api, is_ending, bodies: Bodies::default() });
     tasks.start("extensions", server::serve(listener, certificates, routes));
     Ok(())
 }

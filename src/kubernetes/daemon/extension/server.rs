@@ -4,10 +4,8 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use http::header::CONNECTION;
 use http::{HeaderValue, Method, Request, StatusCode};
-use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -19,14 +17,14 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
-use tower::BoxError;
 
 use super::PROBE_ANSWER;
 use super::api::Api;
+use super::bodies::Bodies;
 use super::front_proxy::AnyClient;
 use super::guard::Guard;
 use super::response::{Response, failure, json_response, not_found};
-use super::review::{AdmissionResult, Review};
+use super::review::{AdmissionResult, Review, Unreadable};
 use super::webhook::Webhook;
 use crate::kubernetes::daemon::listener::accept;
 
@@ -37,14 +35,13 @@ const SEND_MAX: Duration = Duration::from_secs(10);
 /// Longer than the 90 s after which the API server closes an idle connection itself.
 const IDLE_MAX: Duration = Duration::from_secs(120);
 const HEADER_BYTES_MAX: usize = 128 << 10;
-/// The API server accepts objects of up to 3 MiB, but etcd stores only half of that.
-const REVIEW_BYTES_MAX: usize = 2 << 20;
 
 pub(super) struct Routes {
     pub(super) webhook: Option<Webhook>,
     pub(super) guard: Option<Guard>,
     pub(super) api: Option<Api>,
     pub(super) is_ending: watch::Receiver<bool>,
+    pub(super) bodies: Bodies,
 }
 
 pub(super) async fn serve(
@@ -100,15 +97,19 @@ impl Routes {
             };
         }
 
-        let review = timeout(SEND_MAX, read(body)).await.ok().and_then(Result::ok);
-        let Some(review) = review.and_then(|body| Review::parse(&body)) else {
-            return failure(StatusCode::BAD_REQUEST, "expected an AdmissionReview");
+        let body = timeout(SEND_MAX, self.bodies.read(body)).await.ok().flatten();
+        // An error lets the failurePolicy of the webhook decide.
+        let has_pod = head.uri.path() == "/pods" && self.webhook.is_some();
+        let parsed = body.ok_or(Unreadable::NoReview).and_then(|it| Review::parse(&it, has_pod));
+        let (review, pod) = match parsed {
+            Ok(parsed) => parsed,
+            Err(error) => return failure(error.status(), &error.to_string()),
         };
         let answer = match (head.uri.path(), &self.webhook, &self.guard) {
             ("/pods", Some(_), _) | ("/evictions", _, Some(_)) if review.is_probe() => {
                 AdmissionResult::Deny(StatusCode::BAD_REQUEST, PROBE_ANSWER.to_owned())
             }
-            ("/pods", Some(webhook), _) => webhook.review(&review).await,
+            ("/pods", Some(webhook), _) => webhook.review(&review, pod).await,
             ("/evictions", _, Some(guard)) => guard.review(&review).await,
             _ => return not_found(),
         };
@@ -119,9 +120,4 @@ impl Routes {
 /// Whether the API server asks a webhook, and not the aggregated API.
 fn is_review(request: &Request<Incoming>) -> bool {
     request.method() == Method::POST && !request.uri().path().starts_with("/apis")
-}
-
-fn read(body: Incoming) -> futures::future::BoxFuture<'static, Result<Bytes, BoxError>> {
-    let collected = Limited::new(body, REVIEW_BYTES_MAX).collect();
-    Box::pin(futures::TryFutureExt::map_ok(collected, |body| body.to_bytes()))
 }

@@ -8,7 +8,6 @@ use serde_json::json;
 use super::WebhookSettings;
 use super::review::{AdmissionResult, Review};
 use crate::analysis::assignment::{DatabasePods, names_no_scheduler, obstacle};
-use crate::api::decode::from_json;
 use crate::api::{DEFAULT_SCHEDULER, Pod};
 use crate::groups::Presets;
 use crate::kubernetes::daemon::elector::LeaderSign;
@@ -38,8 +37,8 @@ impl Webhook {
         Self { settings, databases, questions, leader }
     }
 
-    pub(super) async fn review(&self, review: &Review) -> AdmissionResult {
-        let (label, answer) = match self.decide(review).await {
+    pub(super) async fn review(&self, review: &Review, pod: Option<Pod>) -> AdmissionResult {
+        let (label, answer) = match self.decide(review, pod).await {
             Ok(decided) => decided,
             Err(problem) if self.settings.fails_closed => {
                 ("unchecked", AdmissionResult::Deny(StatusCode::SERVICE_UNAVAILABLE, problem))
@@ -51,8 +50,12 @@ impl Webhook {
     }
 
     /// The answer with its label for the metrics.
-    async fn decide(&self, review: &Review) -> Result<(&'static str, AdmissionResult), String> {
-        let Ok(mut pod) = from_json::<Pod>(review.object.get()) else {
+    async fn decide(
+        &self,
+        review: &Review,
+        pod: Option<Pod>,
+    ) -> Result<(&'static str, AdmissionResult), String> {
+        let Some(mut pod) = pod else {
             return Ok(("left", left_to_kube_scheduler("it cannot read the pod")));
         };
         pod.metadata.namespace = review.namespace.clone();
