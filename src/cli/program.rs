@@ -25,8 +25,12 @@ pub fn main(registry: Registry) -> ExitCode {
 /// Prints an error, and returns the exit code for it.
 pub(super) fn refuse(error: &anyhow::Error) -> u8 {
     // Standard error may be closed.
-    _ = writeln!(io::stderr(), "quorate: {}", line(error));
+    _ = writeln!(io::stderr(), "{}", refusal(error));
     BAD_INPUT
+}
+
+pub(super) fn refusal(error: &anyhow::Error) -> String {
+    format!("quorate: {}", line(error))
 }
 
 /// The error and its causes on one line, each cause once. Control characters, for example in the

@@ -7,12 +7,13 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 
-use super::FOUND;
 use super::extension::ExtensionFlags;
 use super::leader::{LeaderFlags, candidacy, duration};
 use super::own_pods::OwnPodFlags;
 use super::ports::{PortFlags, is_in_pod};
+use super::program::refusal;
 use super::repair::{RepairFlags, namespace};
+use super::{BAD_INPUT, FOUND};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, DEFAULT_HOLD_PRIORITY_CLASS};
 use crate::config::{
@@ -91,7 +92,8 @@ pub(crate) struct RunArgs {
 }
 
 pub(crate) fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
-    telemetry::start(args.log_format, args.log_level.as_deref()).context("--log-level")?;
+    let log =
+        telemetry::start(args.log_format, args.log_level.as_deref()).context("--log-level")?;
     let file = args.config.as_ref().map(|path| path.display().to_string());
     let text = args.config.map(|file| File::open(file).and_then(config::read)).transpose();
     let name = file.clone().unwrap_or_default();
@@ -150,7 +152,11 @@ pub(crate) fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode
             tracing::error!(%error, "Stopped.");
             Ok(ExitCode::from(FOUND))
         }
-        Err(error) => Err(error.into()),
+        Err(error) => {
+            // A direct write could block for good, and the kubelet would not restart the process.
+            log.print(&refusal(&error.into()));
+            Ok(ExitCode::from(BAD_INPUT))
+        }
     }
 }
 

@@ -75,6 +75,8 @@ mod life;
 #[cfg(feature = "kubernetes")]
 mod live_cluster;
 #[cfg(feature = "kubernetes")]
+mod log;
+#[cfg(feature = "kubernetes")]
 mod main_job;
 mod one_verdict;
 #[cfg(feature = "kubernetes")]
