@@ -7,12 +7,15 @@ use kube::{Client, Error};
 use serde::de::Error as _;
 use serde_json::Value;
 
+use super::connection::ask_text;
 use super::requests::{self, Written};
 
 /// Sends a request that changes nothing, and returns the object in the answer.
 pub(super) fn ask_json(client: &Client, request: Written) -> BoxFuture<'_, kube::Result<Value>> {
     let request = request.map_err(|error| Error::Service(Box::new(error)));
-    Box::pin(async { client.request(request?).await })
+    Box::pin(async {
+        serde_json::from_str(&ask_text(client, request?).await?).map_err(Error::SerdeError)
+    })
 }
 
 /// Reads an object, and returns the list in one of its fields.

@@ -8,7 +8,7 @@ mod admission;
 mod annotations;
 mod v1;
 
-use std::io::{self, BufRead};
+use std::io::{self, BufRead, Read};
 use std::time::Duration;
 
 use serde::de::Error;
@@ -32,6 +32,8 @@ use crate::model::Instant;
 
 /// The name and version of the format.
 pub(crate) const SCHEMA: &str = "quorate.dev/recording/v2";
+/// A line has one object of at most 3 MiB, or the answer of extenders about all nodes.
+const LINE_BYTES_MAX: u64 = 64 << 20;
 
 /// The first line: how to build the scheduler.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -126,6 +128,8 @@ pub struct Divergence {
 pub enum RecordingError {
     #[error("failed to read line {line}")]
     Read { line: u64, source: io::Error },
+    #[error("line {line} is longer than {} MiB", LINE_BYTES_MAX >> 20)]
+    TooLong { line: u64 },
     #[error("line {line} is not part of a recording")]
     Line { line: u64, source: serde_json::Error },
     #[error("schema: {found:?} is not supported, expected {SCHEMA:?}")]
@@ -210,10 +214,12 @@ impl<R: BufRead> JsonLines<R> {
         while bytes.trim_ascii().is_empty() {
             bytes.clear();
             self.line += 1;
-            self.input
-                .read_until(b'\n', &mut bytes)
-                .map_err(|source| RecordingError::Read { line: self.line, source })?;
+            let read = self.input.by_ref().take(LINE_BYTES_MAX + 1).read_until(b'\n', &mut bytes);
+            let read = read.map_err(|source| RecordingError::Read { line: self.line, source })?;
             if bytes.last() != Some(&b'\n') {
+                if read as u64 > LINE_BYTES_MAX {
+                    return Err(RecordingError::TooLong { line: self.line });
+                }
                 self.cut_short |= !bytes.trim_ascii().is_empty();
                 return Ok(None);
             }
@@ -323,4 +329,15 @@ fn hash_lines(effects: impl Iterator<Item = impl Serialize>) -> Result<String, s
         hash.update(b"\n");
     }
     Ok(format!("{:016x}", hash.digest()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_endless_line_is_refused() {
+        let error = Reader::open(io::BufReader::new(io::repeat(b'x'))).map(drop).unwrap_err();
+        assert_eq!(error.to_string(), "line 1 is longer than 64 MiB");
+    }
 }

@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use crate::api::{DecodeError, Event, Format, Kind, Need, Objects, admission, decode};
 use crate::groups::{Presets, ResourceKind};
-use crate::kubernetes::connection::{ConnectError, Connection, Purpose, describe};
+use crate::kubernetes::connection::{ConnectError, Connection, Purpose, ask_text, describe};
 use crate::kubernetes::discovery::{self, Discovered, GROUPS, Served};
 use crate::kubernetes::wire;
 use crate::model::Str;
@@ -353,7 +353,7 @@ impl Lister<'_> {
         loop {
             let request = Request::List { limit: Some(PAGE_OBJECTS), continue_token };
             let written = wire::write_request(path, fields, &request).map_err(failed)?;
-            let answer = self.client.request_text(written);
+            let answer = ask_text(self.client, written);
             let answer = tokio::time::timeout(self.connection.timeout(), answer).await;
             let text =
                 answer.map_err(|_| ListError::Late { path: path.into() })?.map_err(failed)?;

@@ -9,6 +9,7 @@ mod oidc;
 mod pool;
 mod problem;
 mod proxy;
+mod retry;
 mod tls;
 mod transport;
 
@@ -19,7 +20,6 @@ use std::time::Duration;
 use http::HeaderValue;
 use http::header::USER_AGENT;
 use kube::client::ConfigExt;
-use kube::client::retry::RetryPolicy;
 use kube::{Client, Config};
 use tower::ServiceBuilder;
 use tower::retry::RetryLayer;
@@ -29,6 +29,8 @@ use self::login::Login;
 pub(super) use self::pool::{Pool, pool_for};
 pub(super) use self::problem::{describe, last_cause};
 use self::proxy::Dialer;
+use self::retry::WhileBusy;
+pub(super) use self::retry::ask_text;
 pub(super) use self::tls::identity;
 use self::transport::Transport;
 
@@ -163,7 +165,7 @@ impl Connection {
         let service = ServiceBuilder::new()
             .layer(config.base_uri_layer())
             .layer(DecompressionLayer::new().gzip(is_command && !config.disable_compression))
-            .option_layer(is_command.then(|| RetryLayer::new(RetryPolicy::server_retry())))
+            .option_layer(is_command.then(|| RetryLayer::new(WhileBusy::new(self.0.timeout))))
             .layer(headers)
             .service(transport);
         Ok(Client::new(service, config.default_namespace.clone()))

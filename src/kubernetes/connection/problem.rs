@@ -34,6 +34,9 @@ pub(super) fn next_step(error: &Error) -> &'static str {
         Error::Api(status) if status.code == 403 => {
             ". Ask for this permission, or use --namespace with a namespace that you may read"
         }
+        Error::Api(status) if status.code == 429 => {
+            ". The server limits your requests: try again later, or ask for another FlowSchema"
+        }
         Error::Service(cause) if cause.to_string().contains("invalid peer certificate") => {
             ". Check certificate-authority and tls-server-name in the kubeconfig"
         }
@@ -46,6 +49,12 @@ pub(super) fn next_step(error: &Error) -> &'static str {
 
 /// The innermost cause, such as `Connection refused`. The outer ones name layers of libraries.
 pub(in crate::kubernetes) fn last_cause(error: &(dyn StdError + 'static)) -> String {
-    let causes = successors(Some(error), |&error| error.source()).take(CAUSES_MAX);
-    causes.last().map(ToString::to_string).unwrap_or_default()
+    causes(error).last().map(ToString::to_string).unwrap_or_default()
+}
+
+/// The error itself, and then its causes.
+pub(super) fn causes<'a>(
+    error: &'a (dyn StdError + 'static),
+) -> impl Iterator<Item = &'a (dyn StdError + 'static)> {
+    successors(Some(error), |&error| error.source()).take(CAUSES_MAX)
 }
