@@ -92,6 +92,7 @@ impl Properties {
                 is_for_pending: true,
                 is_for_binding: true,
                 is_of_one_attempt: true,
+                yields_to_bindings: true,
                 stays_during_binding: true,
                 ..usual
             },

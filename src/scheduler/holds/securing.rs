@@ -106,17 +106,19 @@ impl Scheduler {
     }
 
     /// Checks the unstarted bindings to a node again after another scheduler has bound a pod there.
-    /// Pods without a hold, and then those of low priority, give up first. Otherwise, their
-    /// reservations could keep out a member whose volume is on this node.
+    /// Pods without a hold give up first, then those of low priority, and then those with the
+    /// youngest hold. Otherwise, they could keep out a member for which the room was held.
     pub(in crate::scheduler) fn recheck_unsecured(&mut self, node: &Str, now: Instant) {
         let unstarted = self.binder.unstarted_on(node).map(|binding| {
             let pod = &binding.pod;
-            (self.holds.has(&pod.key, node), pod.template.priority, pod.uid.clone())
+            let hold = self.holds.get(&pod.key, node);
+            let age = hold.and_then(|hold| hold.kept_since).map(|since| now.since(since));
+            (hold.is_some(), pod.template.priority, age, pod.uid.clone())
         });
-        for (has_hold, _, uid) in unstarted.collect::<BTreeSet<_>>() {
+        for (has_hold, _, _, uid) in unstarted.collect::<BTreeSet<_>>() {
             if has_hold {
-                // Free the room held here for members that wait for a safer node, so that they
-                // cannot displace this pod. They get the room back later if they still fit.
+                // Free the room of members that wait for a safer node, and of pods that have just
+                // given up, so that they cannot displace this pod.
                 for hold in self.holds.table.values_mut() {
                     if hold.properties().yields_to_bindings && hold.room.node == *node {
                         hold.uncount(&mut self.cache.snapshot);

@@ -221,6 +221,26 @@ fn the_second_choice_of_a_waiting_member_costs_no_sibling_its_new_node() {
 }
 
 #[test]
+fn a_pod_that_quorate_sends_to_an_opening_node_costs_no_member_its_held_room() {
+    // Whose name comes first must not matter.
+    for name in ["app", "web"] {
+        let mut site = Site::with_one_node("0");
+        site.remove_node("a1");
+        site.set(unschedulable(rival("batch", "2")));
+        join(&mut site, "a1", NOT_READY);
+        site.set(with_disk(0));
+        site.set(pod(name).scheduler_name("quorate").requests(&[("cpu", "1")]));
+        site.pass(20 * SECOND);
+        open(&mut site, "a1");
+
+        site.set(rival("batch", "2").on("a1"));
+        site.pass(3 * SECOND);
+        assert_eq!(site.ordered_volumes(), ["data-0 a1"], "{name}");
+        assert_eq!(site.node_of(name), "", "{name}");
+    }
+}
+
+#[test]
 fn a_cordoned_node_is_held_only_if_it_has_storage_for_the_member() {
     for (free, expected) in [("100Gi", 1), ("1Mi", 0)] {
         let mut site = Site::with_one_node("8");
