@@ -25,6 +25,7 @@ pub struct Gist {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Effect {
     Down,
+    DownAndDrained,
     MayBeDown,
     NoWrites,
     MissingPods,
@@ -125,6 +126,7 @@ impl Effect {
         use Subject::{Database, Node, Object, Pod};
         match self {
             Self::Down => (Database, IS, "down"),
+            Self::DownAndDrained => (Database, IS, "down, and would lose another member"),
             Self::MayBeDown => (Database, ["may"; 2], "be down"),
             Self::NoWrites => (Database, ["may"; 2], "be unable to take writes"),
             Self::MissingPods => (Database, IS, "missing pods"),

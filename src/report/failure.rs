@@ -11,9 +11,13 @@ pub(super) fn failure_text(failure: &Failure, screen: &Screen) -> String {
     if failure.is_empty() {
         return String::new();
     }
-    let reasons = failure.reasons.iter().map(|Reason { noun, names }| match names.is_empty() {
-        true => (*noun).to_owned(),
-        false => format!("{noun} ({})", all_of(names, NAMED_MAX)),
+    let reasons = failure.reasons.iter().map(|Reason { noun, names }| match names.len() {
+        0 => (*noun).to_owned(),
+        // Databases, budgets and nodes are in one list, so its length is no count of any of them.
+        many if many > NAMED_MAX + 1 && failure.is_of_obstacles => {
+            format!("{noun} ({} objects)", all_of(names, NAMED_MAX))
+        }
+        _ => format!("{noun} ({})", all_of(names, NAMED_MAX)),
     });
     let names: usize = failure.reasons.iter().map(|it| it.names.len().max(1)).sum();
     let which = if names == 1 { "that" } else { "one" };

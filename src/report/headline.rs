@@ -65,7 +65,7 @@ pub fn headline(map: &Map, health: &MapHealth) -> String {
     let is_fixed = |it: &Database| health.database(&it.name).outage == Outage::ReadOnly;
     let mut parts = map.databases.iter().filter(|it| health.rating(map, it) == Rating::Fragile);
     let lack = if parts.any(is_fixed) { "a single point of failure" } else { "no redundancy" };
-    sentences.extend(risk(map, at_risk, (fragile, lack), some));
+    sentences.extend(risk(map, &leaderless, at_risk, (fragile, lack), some));
     if unknown > 0 {
         sentences.push(format!("{} may be at risk: the check is incomplete.", some(unknown)));
     }
@@ -155,6 +155,7 @@ impl<'a> MissingInput<'a> {
 /// The sentence about the working databases that a single failure would stop, if there are any.
 fn risk(
     map: &Map,
+    leaderless: &BTreeSet<String>,
     at_risk: usize,
     (fragile, lack): (usize, &str),
     some: impl Fn(usize) -> String,
@@ -170,7 +171,7 @@ fn risk(
             let stopping: BTreeSet<&str> = map
                 .databases
                 .iter()
-                .filter(|database| database.is_at_risk())
+                .filter(|part| part.is_at_risk() && !leaderless.contains(database(&part.name)))
                 .flat_map(|database| &database.stops_without)
                 .map(|domains| word(&domains.level))
                 .collect();

@@ -7,7 +7,7 @@ use super::card::{self, Card, Depth, PLACES_SHOWN_MAX, is_outlined};
 use super::caveats::caveat_lines;
 use super::cost::{cost_text, makers};
 use super::grid::{grid, worst_first};
-use super::headline::{headline, names};
+use super::headline::{headline, leaderless, names};
 use super::invocation::Invocation;
 use super::overview::entries;
 use super::screen::{Screen, Tone};
@@ -207,13 +207,24 @@ impl PlanText<'_> {
                 let mut fragile = self.today.databases.iter().filter(|one| !one.is_tolerant);
                 // Until a member is rebuilt, the answers of its database show fewer replicas.
                 let is_fragile = fragile.any(|one| !rebuilt.contains(&database(&one.name)));
-                // As in the count of today, a database that is down is not one that would stop.
+                // As in the count of today, those that are down are left out, and those without a
+                // primary are counted apart.
                 let verdict = Verdict::of(self.today, health);
+                let leaderless = leaderless(self.today, health);
                 let down = verdict.rated(&[Rating::Down]);
                 let left = self.plan.after.databases.iter().map(|it| database(&it.name));
-                let left =
-                    BTreeSet::from_iter(left.filter(|it| !down.iter().any(|name| name == it)));
+                let (weak, left): (BTreeSet<_>, BTreeSet<_>) = left
+                    .filter(|it| !down.iter().any(|name| name == it))
+                    .partition(|it| leaderless.contains(*it));
                 match left.len() {
+                    left if !weak.is_empty() => {
+                        let left = counted(left + weak.len(), "database");
+                        let weak = weak.len();
+                        format!(
+                            "After {moves} below, one failure can still stop {left}, including \
+                             {weak} without a primary."
+                        )
+                    }
                     // The sentence before is about these, and no move helps them.
                     0 if !verdict.rated(&[Rating::Unknown]).is_empty() => {
                         format!("Those that would stop are protected after {moves} below.")

@@ -159,17 +159,13 @@ impl<'a> Topic<'a> {
     }
 
     /// What would happen, with at most `named` names. Also returns the databases that it only
-    /// counts or leaves out. `more` is a word before a count.
-    fn title(&self, named: usize, more: &str) -> (String, Vec<&'a str>) {
+    /// counts or leaves out. `above` has the topics of its kind that have a card.
+    fn title(&self, named: usize, above: &[&Self]) -> (String, Vec<&'a str>) {
+        let more = if above.is_empty() { "" } else { "more " };
         let subject = self.effect().subject();
         let mut subjects = self.subjects();
         let mut unnamed = self.databases();
         unnamed.retain(|_| subject != Subject::Pod && subject != Subject::Object);
-        if subject == Subject::Node && !unnamed.is_empty() {
-            // Some of the nodes may be blocked only by the budgets of applications.
-            let others = self.entries.iter().filter(|it| it.gist.databases.is_empty());
-            unnamed.extend(others.flat_map(|it| &it.gist.objects).map(String::as_str).unique());
-        }
         // A title that names many databases is too long for a line.
         if self.has_one_title()
             && (named >= TITLED_MAX || subject == Subject::Node || unnamed.len() <= 1)
@@ -185,7 +181,13 @@ impl<'a> Topic<'a> {
             Subject::Database => counted(subjects.len(), &format!("{more}database")),
             Subject::Node if subjects.is_empty() => "some nodes".to_owned(),
             Subject::Node if subjects.len() > named.saturating_add(2) => {
-                counted(subjects.len(), "node")
+                // Several causes can block one node, so the counts of two cards do not add up.
+                let shown = BTreeSet::from_iter(above.iter().flat_map(|it| it.subjects()));
+                let all = counted(subjects.len(), "node");
+                match subjects.iter().filter(|node| shown.contains(*node)).count() {
+                    0 => all,
+                    again => format!("{all}, including {again} of those above,"),
+                }
             }
             Subject::Node => {
                 subjects.sort_unstable();
@@ -207,9 +209,9 @@ impl<'a> Topic<'a> {
         (format!("{names} {verb}{when}"), unnamed)
     }
 
-    /// One sentence with the count and at most `named` names. `is_rest` is whether other entries of
-    /// the kind have a card.
-    pub(super) fn line(&self, named: usize, is_rest: bool) -> String {
+    /// One sentence with the count and at most `named` names. `above` has the topics of its kind
+    /// that have a card.
+    pub(super) fn line(&self, named: usize, above: &[&Self]) -> String {
         let place = |name: &&str| {
             let entry =
                 self.entries.iter().find(|it| it.gist.databases.iter().any(|it| it == name));
@@ -217,7 +219,7 @@ impl<'a> Topic<'a> {
         };
         let first = self.first();
         let titled = if first.places.is_empty() { named.min(TITLED_MAX) } else { 0 };
-        let (title, mut unnamed) = self.title(titled, if is_rest { "more " } else { "" });
+        let (title, mut unnamed) = self.title(titled, above);
         // That title names nothing.
         if self.effect() == Effect::MayBlockDrain && self.has_one_title() {
             unnamed = self.subjects();
@@ -234,7 +236,7 @@ impl<'a> Topic<'a> {
             _ if named == 0 => String::new(),
             (Some(place), _) if names.is_empty() => format!(" ({place})"),
             _ if names.is_empty() => names,
-            (_, Subject::Node) => format!(", because of {names}"),
+            (_, Subject::Node) => format!(", because of {names}{}", self.other_blockers()),
             _ => format!(": {names}"),
         };
         format!("{title}{names}.{}", cause.unwrap_or_default())
@@ -242,16 +244,28 @@ impl<'a> Topic<'a> {
 
     pub(super) fn card(&self, size: Size, call: &Invocation) -> Card {
         let first = self.first();
-        let (title, unnamed) = self.title(TITLED_MAX, "");
+        let (title, unnamed) = self.title(TITLED_MAX, &[]);
         // The cause names a single database, and the places name several.
         let is_named = self.objects() == 1 || !first.places.is_empty();
         let names = if is_named { String::new() } else { all_of(unnamed, NAMED_MAX) };
+        let names = if names.is_empty() { names } else { names + &self.other_blockers() };
         let most = if size == Size::Whole { EXAMPLES_MAX } else { 1 };
         Card::new(&first.facts.level, first.facts.tone, title)
             .say(Label::For, &names)
             .then(&self.facts(size))
             .then(&self.places())
             .then(&self.advice(size, most, call))
+    }
+
+    /// Follows the databases that block nodes. Some of the nodes may be blocked only by others.
+    fn other_blockers(&self) -> String {
+        let others = self.entries.iter().filter(|entry| entry.gist.databases.is_empty());
+        match others.flat_map(|entry| &entry.gist.objects).unique().count() {
+            count if count > 0 && self.effect().subject() == Subject::Node => {
+                format!(", and {}", counted(count, "other object"))
+            }
+            _ => String::new(),
+        }
     }
 
     /// The causes and the impacts.

@@ -223,7 +223,8 @@ impl<'a> Triage<'a> {
         let entries = kind.topics[done..].iter().flat_map(|(_, topic)| &topic.entries);
         let rest = Topic { entries: entries.copied().collect() };
         let Some(Entry { facts, .. }) = rest.entries.first() else { return String::new() };
-        let card = Card::new(&facts.level, facts.tone, rest.line(named, done > 0));
+        let above = Vec::from_iter(kind.topics[..done].iter().map(|(_, topic)| topic));
+        let card = Card::new(&facts.level, facts.tone, rest.line(named, &above));
         card.shortened(&self.call.nodes).line_text(self.screen)
     }
 

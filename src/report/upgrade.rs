@@ -201,9 +201,11 @@ fn heading(
             let effect = if is_database { Effect::LosesData } else { Effect::LosesLocalData };
             ("Data loss", effect, format!("{name} would lose data"))
         }
-        Kind::Stops if now.down.contains(&obstacle.object) => {
-            ("Outage", Effect::Down, format!("{name} is down, and {drain} takes another member"))
-        }
+        Kind::Stops if now.down.contains(&obstacle.object) => (
+            "Outage",
+            Effect::DownAndDrained,
+            format!("{name} is down, and {drain} takes another member"),
+        ),
         Kind::Stops => ("Outage", Effect::DrainStops, format!("{drain} can stop {name}")),
         Kind::Blocks => {
             let nodes = if blocked.len() == 1 { "node" } else { "nodes" };
@@ -264,7 +266,7 @@ fn entry(
         None => Severity::Medium,
     };
     let gist = Gist {
-        effect: if is_down { Effect::Down } else { effect },
+        effect: if is_down { Effect::DownAndDrained } else { effect },
         databases: group.map(|it| database(it).to_owned()).into_iter().collect(),
         nodes: if *kind == Kind::Blocks { blocked } else { Vec::new() },
         objects: vec![name.to_owned()],

@@ -10,7 +10,7 @@ pub(crate) const WITHOUT_SOURCE: &str =
     "remove dataSource and dataSourceRef from the claim template, so that new volumes start empty";
 const STATE_RULE: &str = "no safe move is known. If the others have all data, state the rule of \
                           the database in a PlacementPolicy, as this command shows";
-const ASK: &str = "add --ask to this command, or to the one for the dump";
+const ASK: &str = "add --ask. If the input is a dump, add it to the command that makes the dump";
 const LEAVE_HOST_PATH: &str =
     "if the hostPath has data, copy it to the new host or into a claim. Then move the pod yourself";
 

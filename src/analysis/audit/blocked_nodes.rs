@@ -303,9 +303,13 @@ impl DrainObstacle<'_> {
             Self::Pending(_, PendingCause::NoOperator) => {
                 "first let the operator work again".into()
             }
-            Self::Pending(budget, _) => {
+            Self::Pending(budget, cause) => {
                 let allowed = budget.allowance.disruptions() as usize;
-                remedies.spread_out(budget, allowed, most, is_safe)
+                let is_pinned = matches!(cause, PendingCause::Volumes);
+                let risk = "a pod that moves needs a new, empty volume. Quorate plans no move for \
+                            a drain, so follow the manual of the database";
+                let remedy = remedies.spread_out(budget, allowed, most, is_safe);
+                remedy.adding(Label::Risk, is_pinned.then_some(risk))
             }
             Self::Switchover(NoSwitchover::Unready(pod)) => format!("first repair {pod}").into(),
             Self::Switchover(NoSwitchover::OperatorDown) => "first repair the operator".into(),

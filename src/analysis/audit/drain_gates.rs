@@ -61,7 +61,7 @@ impl Failure {
         obstacles: impl IntoIterator<Item = &'a Obstacle>,
         gates: &[DrainGate],
     ) -> Self {
-        let mut failure = Self::default();
+        let mut failure = Self { is_of_obstacles: true, ..Self::default() };
         let failing = obstacles.into_iter().filter(|it| gates.iter().any(|gate| gate.fails(it)));
         failing.for_each(|obstacle| failure.add_obstacle(obstacle));
         failure

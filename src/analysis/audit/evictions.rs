@@ -284,7 +284,13 @@ pub(super) fn creation(groups: &[&GroupStanding<'_>]) -> String {
     let caveat = last.caveat();
     let all = groups.iter().map(|group| group.key.database()).unique().count();
     if by_limit.len() == 1 && by_database.len() == all {
-        let each = if all == 1 { "" } else { " for each," };
+        let each = match (all, last) {
+            (1, Limit::MinAvailable(_)) if groups.len() > 1 => {
+                format!(" for all pods of {},", groups[0].key.database())
+            }
+            (1, _) => String::new(),
+            _ => " for each,".to_owned(),
+        };
         return format!("create one{each} with {last}{caveat}");
     }
     let mut limits = by_limit

@@ -10,6 +10,8 @@ pub struct Failure {
     pub(crate) reasons: Vec<Reason>,
     /// A key for the file of `--accept` that accepts one of the reasons.
     pub(crate) key: Option<String>,
+    /// Whether the names are those of a forecast's obstacles, and not only of databases.
+    pub(crate) is_of_obstacles: bool,
 }
 
 #[derive(Clone, Debug)]

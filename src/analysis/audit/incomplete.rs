@@ -304,7 +304,10 @@ fn remedy(view: &View<'_>, gap: &Gap) -> String {
         Gap::Unlisted(_) => "repair what the error of the command below names, such as the \
                              conversion webhook of the operator"
             .to_owned(),
-        Gap::Roles(None) => "add --ask to this command, or to the one for the dump".to_owned(),
+        Gap::Roles(None) => {
+            "add --ask. If the input is a dump, add it to the command that makes the dump"
+                .to_owned()
+        }
         Gap::Roles(Some(_)) => "repair that cause, and then ask again".to_owned(),
         Gap::Quorum => "state its quorum rule in a PlacementPolicy".to_owned(),
         Gap::Setting(_) => "find out how many members it can lose, and state its quorum rule in a \

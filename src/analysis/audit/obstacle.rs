@@ -9,7 +9,7 @@ use crate::analysis::explain::StaleReplica;
 use crate::analysis::replay::{Progress, Replay};
 use crate::api::is_default_scheduler;
 use crate::framework::{Code, UNSUPPORTED_FIELDS};
-use crate::model::{Str, counted};
+use crate::model::{Str, all_of, counted};
 use crate::moves::{Members, crowded_members};
 use crate::placement::{GroupStanding, ZONE};
 use crate::plugins::node_needs::{excludes, that_has};
@@ -19,6 +19,10 @@ use crate::steps::{Command, Label, Step};
 
 /// The most reasons for refused nodes that a message lists.
 const REASONS_MAX: usize = 3;
+/// So many pods are checked for another node, to find some that could make room. Each check runs
+/// all filters.
+const DISPLACED_TRIED_MAX: usize = 32;
+const DISPLACED_NAMED_MAX: usize = 3;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Obstacle {
@@ -206,6 +210,14 @@ fn make_room(
         .filter(|other| is_stateless(other))
         .collect();
     others.sort_by_key(|other| (other.template.priority, &other.key));
+    others.truncate(DISPLACED_TRIED_MAX);
+    others.retain(|other| {
+        let mut elsewhere = nodes.present().clone();
+        view.snapshot().node_of(&other.uid).into_iter().for_each(|own| elsewhere.remove(own));
+        let next = other.stand_in(other.key.clone(), other.uid.clone());
+        let fitting = replay.schedulers.of(other).fitting_nodes(&next, view, elsewhere);
+        fitting.is_some_and(|nodes| !nodes.is_empty())
+    });
 
     let cordoned = wanted.iter().filter(|node| nodes.info(*node).is_cordoned());
     let cordoned: BTreeSet<&Str> = cordoned.map(|node| nodes.name(node)).collect();
@@ -219,8 +231,14 @@ fn make_room(
     let is_lower = others.iter().any(|other| other.template.priority < pod.template.priority);
     let note =
         if is_lower { ". For a new member, Quorate preempts those of lower priority" } else { "" };
-    let away = (!names.is_empty()).then(|| words::names(&names));
-    let away = away.map(|names| format!("make room: move {names} to other nodes{note}"));
+    let away = match names.as_slice() {
+        [] => None,
+        [only] => Some(format!("make room: move {only} to other nodes{note}")),
+        names => {
+            let names = all_of(names.iter().take(DISPLACED_NAMED_MAX), usize::MAX);
+            Some(format!("make room: move pods such as {names} to other nodes{note}"))
+        }
+    };
     let other = occupied.is_empty().then_some("change what keeps the pod off the existing nodes");
     Step::manual(add).adding(Label::Or, other).adding(Label::Or, away)
 }

@@ -43,7 +43,9 @@ pub(super) fn finding(
         return None;
     }
 
+    let ended = is_short.then(|| find_ended(replay, group)).flatten();
     let placed = is_short.then(|| match group.placed {
+        _ if ended.is_some() => "the pod of a member has ended".to_owned(),
         0 if group.pods.waiting.is_empty() => "none of its pods exists".to_owned(),
         0 => "none of its members has a node".to_owned(),
         1 => format!("only 1 of its {} members has a node", group.size),
@@ -52,7 +54,7 @@ pub(super) fn finding(
     let facts = down.iter().map(|(reason, members)| describe(view, *reason, members));
     let facts = Vec::from_iter(placed.into_iter().chain(facts).map(|fact| sentence(&fact)));
     // A member that is down can be the reason why an ordered StatefulSet creates no other.
-    let missing = || find_ended(replay, group).unwrap_or_else(|| find_missing(view, group));
+    let missing = || ended.unwrap_or_else(|| find_missing(view, group));
     let steps = down.iter().map(|(reason, members)| advice(view, *reason, members));
     let mut steps: Vec<Step> = steps.collect();
     // Without a quorum, a member does not become ready before the Pending ones have a node. But a

@@ -105,11 +105,16 @@ pub(super) fn run(args: &LoseArgs, registry: &Registry) -> anyhow::Result<ExitCo
     };
     args.output.print(&report, || {
         let nodes = match &report.nodes {
-            Some(nodes) => nodes_after_loss_texts(nodes, args.verbose, call, &screen()),
+            Some(nodes) => match nodes_after_loss_texts(nodes, args.verbose, call, &screen()) {
+                none if none.is_empty() && args.find_nodes => {
+                    vec!["\nThere are no nodes to add.\n".to_owned()]
+                }
+                texts => texts,
+            },
             None if is_too_large
                 && members.iter().any(|it| it.next.outcome != Recovery::Returns) =>
             {
-                vec!["\n--find-nodes shows which nodes to add.\n".to_owned()]
+                vec!["\n--find-nodes shows whether more nodes would help.\n".to_owned()]
             }
             None => Vec::new(),
         };
