@@ -13,7 +13,7 @@ use kube::{Client, ResourceExt};
 use serde_json::{Value, json};
 
 use crate::databases::claim_name;
-use crate::load::{CPU, Load, MEMORY, NAMESPACE, Shape, node_name};
+use crate::load::{CPU, GROUP_SIZE, Load, MEMORY, NAMESPACE, Shape, node_name};
 use crate::provisioner::{SELECTED_NODE, changed_claims, is_bound};
 
 pub const HOLD_NAMESPACE: &str = "quorate-holds";
@@ -68,7 +68,9 @@ async fn write(client: &Client, arguments: &Arguments) {
         let (pod, node) = place(&load, number);
         let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/binding");
         send(client, Method::POST, &path, &binding(&pod, &node)).await;
-        if shape == Shape::Member && number + HOLDS < pods {
+        if shape == Shape::Outage {
+            strand(client, &load, number).await;
+        } else if shape == Shape::Member && number + HOLDS < pods {
             order_volume(client, &load, number + HOLDS).await;
         } else if shape == Shape::Member {
             let path = format!("/api/v1/namespaces/{HOLD_NAMESPACE}/pods/{}", hold_name(number));
@@ -94,7 +96,27 @@ async fn write(client: &Client, arguments: &Arguments) {
 
 /// The name of a pod, and its node.
 fn place(load: &Load, number: u32) -> (String, String) {
-    (load.shape.pod_name(number), node_name(load.home(number)))
+    // In an outage, the home is lost, and the siblings have the next two nodes.
+    let away = if load.shape == Shape::Outage { GROUP_SIZE + 1 } else { 0 };
+    (load.shape.pod_name(number), node_name((load.home(number) + away) % load.roomy_nodes()))
+}
+
+/// The writes for a member that has to wait for the lost zone: a hold there, a condition, an event.
+async fn strand(client: &Client, load: &Load, number: u32) {
+    let pod = format!("queue-{number}-tied-0");
+    let node = node_name(load.home(number));
+    let holds = format!("/api/v1/namespaces/{HOLD_NAMESPACE}/pods");
+    let mut hold = hold(number, &pod, &node);
+    hold["metadata"]["name"] = json!(pod);
+    send(client, Method::POST, &holds, &hold).await;
+    let nominated = json!({"status": {"nominatedNodeName": node}});
+    send(client, Method::PATCH, &format!("{holds}/{pod}/status"), &nominated).await;
+
+    let condition = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable"});
+    let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/status");
+    send(client, Method::PATCH, &path, &json!({"status": {"conditions": [condition]}})).await;
+    let path = format!("/apis/events.k8s.io/v1/namespaces/{NAMESPACE}/events");
+    send(client, Method::POST, &path, &event(&pod, &node)).await;
 }
 
 /// Unlike Quorate, it does not wait between the hold and the claim.

@@ -1,4 +1,7 @@
-//! The objects of the shapes `member` and `returning`: StatefulSets of three RabbitMQ members.
+//! The objects of the shapes `member`, `returning` and `outage`: StatefulSets of three members.
+
+use std::thread;
+use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim, Pod};
@@ -14,11 +17,34 @@ use crate::load::{
 
 const CLASS: &str = "zonal";
 const DRIVER: &str = "disk.example.com";
+/// Quorate takes a member for a new one if its claim is at most 5 s older than its pod.
+const CLAIM_AGE: Duration = Duration::from_secs(7);
 pub const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
 
 pub struct Databases<'a> {
     pub load: &'a Load,
     pub scheduler: &'a str,
+}
+
+struct Database {
+    name: String,
+    number: u32,
+    reach: Reach,
+}
+
+/// The nodes that reach the volume of a member.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reach {
+    All,
+    Zone,
+    Host,
+}
+
+impl Database {
+    /// Its first member stays pending in an outage. The name puts it among those that can move.
+    fn tied(number: u32) -> Self {
+        Self { name: format!("queue-{number}-tied"), number, reach: Reach::Zone }
+    }
 }
 
 impl Databases<'_> {
@@ -33,15 +59,19 @@ impl Databases<'_> {
         let all = self.load.pods + self.load.single_pods;
         let is_new = self.load.shape == Shape::Member;
         let databases = if is_new { all.div_ceil(GROUP_SIZE) } else { all };
-        let sets = Vec::from_iter((0..databases).map(|number| self.stateful_set(number)));
+        let mut all_databases = Vec::from_iter((0..databases).map(|number| self.database(number)));
+        if self.load.shape == Shape::Outage {
+            all_databases.extend((0..self.load.pods).map(Database::tied));
+        }
+        let sets = Vec::from_iter(all_databases.iter().map(|it| self.stateful_set(it)));
 
         let mut claims = Vec::new();
         let mut volumes = Vec::new();
         let mut pending = Vec::new();
         let mut running = Vec::new();
-        for (set, number) in cluster.create_all(&sets).iter().zip(0..) {
+        for (set, database) in cluster.create_all(&sets).iter().zip(&all_databases) {
             for ordinal in 0..GROUP_SIZE {
-                let name = format!("queue-{number}-{ordinal}");
+                let name = format!("{}-{ordinal}", database.name);
                 let mut member = member(set, &name);
                 claims.push(claim(&claim_name(&name), !is_new));
                 if is_new {
@@ -49,11 +79,15 @@ impl Databases<'_> {
                     continue;
                 }
 
-                let home = self.load.home(number) + ordinal;
-                volumes.push(match number % 2 {
-                    0 => volume(&claim_name(&name), ZONE, &zone_of(home)),
-                    _ => volume(&claim_name(&name), HOST, &node_name(home)),
-                });
+                let home = self.load.home(database.number) + ordinal;
+                let mut volume = match database.reach {
+                    Reach::Host => volume(&claim_name(&name), HOST, &node_name(home)),
+                    Reach::Zone | Reach::All => volume(&claim_name(&name), ZONE, &zone_of(home)),
+                };
+                if database.reach == Reach::All {
+                    volume.spec.iter_mut().for_each(|spec| spec.node_affinity = None);
+                }
+                volumes.push(volume);
                 if ordinal == 0 {
                     pending.push(typed(member));
                 } else {
@@ -66,24 +100,41 @@ impl Databases<'_> {
         cluster.create_all(&volumes);
         cluster.create_all(&claims);
         cluster.create_all(&running);
-        pending.truncate(all as usize);
+        let surplus = pending.split_off(all as usize);
+        if self.load.shape == Shape::Outage {
+            thread::sleep(CLAIM_AGE);
+            cluster.create_all(&surplus);
+        }
         pending
     }
 
-    /// It has the labels of the RabbitMQ Cluster Operator, which a preset knows.
-    fn stateful_set(&self, number: u32) -> StatefulSet {
-        let name = format!("queue-{number}");
-        let labels = json!({
-            GROUP: name,
-            "app.kubernetes.io/component": "rabbitmq", "app.kubernetes.io/part-of": "rabbitmq",
-        });
+    fn database(&self, number: u32) -> Database {
+        let (name, reach) = match self.load.shape {
+            Shape::Outage => (format!("queue-{number}-free"), Reach::All),
+            _ if number.is_multiple_of(2) => (format!("queue-{number}"), Reach::Zone),
+            _ => (format!("queue-{number}"), Reach::Host),
+        };
+        Database { name, number, reach }
+    }
+
+    /// It has the labels of an operator that a preset knows. A member of RabbitMQ would wait for
+    /// the lost zone, so those that can move are replicas of Patroni, which must not fall behind.
+    fn stateful_set(&self, Database { name, reach, .. }: &Database) -> StatefulSet {
+        let labels = match reach {
+            Reach::All => json!({GROUP: name, "application": "spilo", "cluster-name": name}),
+            Reach::Zone | Reach::Host => json!({
+                GROUP: name,
+                "app.kubernetes.io/component": "rabbitmq", "app.kubernetes.io/part-of": "rabbitmq",
+            }),
+        };
+        let image = if *reach == Reach::All { "spilo-17" } else { "rabbitmq:4" };
         let apart = json!({"labelSelector": {"matchLabels": labels}, "topologyKey": HOST});
         let spec = json!({
             "schedulerName": self.scheduler,
             "affinity":
                 {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [apart]}},
             "containers": [{
-                "name": "rabbitmq", "image": "rabbitmq:4",
+                "name": "main", "image": image,
                 "resources": {"requests": {"cpu": CPU, "memory": MEMORY}},
             }],
         });

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::ValueEnum;
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Node, Pod};
 use serde_json::json;
 
@@ -17,6 +18,7 @@ pub const GROUP_SIZE: u32 = 3;
 pub const HOST: &str = "kubernetes.io/hostname";
 pub const ZONE: &str = "topology.kubernetes.io/zone";
 pub const GROUP: &str = "app.kubernetes.io/name";
+const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
 /// The requests of a pod, and how many such pods fit on a node with 4 CPUs.
 pub const CPU: &str = "100m";
 pub const MEMORY: &str = "500Mi";
@@ -33,6 +35,8 @@ pub enum Shape {
     Member,
     /// The members of the first zone, which return to their volumes.
     Returning,
+    /// The first zone has just been lost. Half of its members can move, and the others cannot.
+    Outage,
 }
 
 impl Shape {
@@ -42,6 +46,7 @@ impl Shape {
             Self::Group => "group",
             Self::Member => "member",
             Self::Returning => "returning",
+            Self::Outage => "outage",
         }
     }
 
@@ -50,6 +55,7 @@ impl Shape {
             Self::Basic | Self::Group => format!("pod-{number}"),
             Self::Member => format!("queue-{}-{}", number / GROUP_SIZE, number % GROUP_SIZE),
             Self::Returning => format!("queue-{number}-0"),
+            Self::Outage => format!("queue-{number}-free-0"),
         }
     }
 }
@@ -74,19 +80,20 @@ impl Load {
         let all = self.pods + self.single_pods;
         let per_node = match self.shape {
             Shape::Returning => (all * ZONES).div_ceil(self.roomy_nodes()),
+            Shape::Outage => ((all + self.pods) * ZONES).div_ceil(self.roomy_nodes()),
             _ => all.div_ceil(self.roomy_nodes()),
         };
         assert!(per_node <= PODS_PER_NODE_MAX / 2, "too many pods for {} nodes", self.nodes);
 
         cluster.create_namespace(NAMESPACE);
-        cluster.create_all(&Vec::from_iter((0..self.nodes).map(node_of)));
+        cluster.create_all(&Vec::from_iter((0..self.nodes).map(|number| self.node(number))));
         if self.is_full {
             cluster.create_all(&Vec::from_iter((self.roomy_nodes()..self.nodes).map(filler)));
         }
 
         let mut pods = match self.shape {
             Shape::Basic | Shape::Group => (0..all).map(|n| self.pod(n, scheduler)).collect(),
-            Shape::Member | Shape::Returning => Databases { load: self, scheduler }.create(cluster),
+            _ => Databases { load: self, scheduler }.create(cluster),
         };
         let single_pods = pods.split_off(self.pods as usize);
         cluster.create_all(&pods);
@@ -101,8 +108,26 @@ impl Load {
 
     /// The node of a pod that has a volume, and of each pod for the ceiling.
     pub fn home(&self, number: u32) -> u32 {
-        let step = if self.shape == Shape::Returning { GROUP_SIZE } else { 1 };
+        let has_siblings = matches!(self.shape, Shape::Returning | Shape::Outage);
+        let step = if has_siblings { GROUP_SIZE } else { 1 };
         number * step % self.roomy_nodes()
+    }
+
+    /// How many events a program writes: one for each pod that is pending at the start.
+    pub fn events(&self) -> u32 {
+        if self.shape == Shape::Outage { 2 * self.pods } else { self.pods }
+    }
+
+    fn node(&self, number: u32) -> Node {
+        let mut node = json!(node_of(number));
+        if self.shape == Shape::Outage && number.is_multiple_of(ZONES) {
+            let now = format!("{:.0}", Timestamp::now());
+            let taint = |effect| json!({"key": UNREACHABLE, "effect": effect, "timeAdded": now});
+            node["spec"]["taints"] = json!(["NoSchedule", "NoExecute"].map(taint));
+            node["status"]["conditions"] =
+                json!([{"type": "Ready", "status": "Unknown", "lastTransitionTime": now}]);
+        }
+        serde_json::from_value(node).unwrap()
     }
 
     /// Panics if a pod has no node or a wrong one.
@@ -110,7 +135,13 @@ impl Load {
         let mut on_node: BTreeMap<u32, u32> = BTreeMap::new();
         let mut in_group: BTreeMap<String, Vec<u32>> = BTreeMap::new();
         for pod in cluster.list::<Pod>(NAMESPACE) {
-            let node = node_number(&pod.spec.and_then(|spec| spec.node_name).expect("a bound pod"));
+            let node = pod.spec.and_then(|spec| spec.node_name);
+            if pod.metadata.name.is_some_and(|name| name.ends_with("-tied-0")) {
+                assert_eq!(node, None, "a member has left the zone of its volume");
+                continue;
+            }
+            let node = node_number(&node.expect("a bound pod"));
+            assert!(self.shape != Shape::Outage || node % ZONES != 0, "node {node} is lost");
             assert!(!self.is_full || node < self.roomy_nodes(), "node {node} was full");
             *on_node.entry(node).or_default() += 1;
             let group = pod.metadata.labels.and_then(|mut labels| labels.remove(GROUP));
@@ -121,7 +152,7 @@ impl Load {
 
         let domains = match self.shape {
             Shape::Basic => return,
-            Shape::Member => self.nodes,
+            Shape::Member | Shape::Outage => self.nodes,
             Shape::Group | Shape::Returning => ZONES,
         };
         for (group, nodes) in in_group {

@@ -46,7 +46,7 @@ struct Arguments {
     /// The number of pods in groups of three with constraints. 0 skips them.
     #[arg(long, default_value_t = 1500)]
     group_pods: u32,
-    /// The number of members of databases, for the shapes member and returning. 0 skips them.
+    /// The number of members, for the shapes member, returning and outage. 0 skips them.
     #[arg(long, default_value_t = 1500)]
     members: u32,
     /// The number of members for the shape preempting, each with a full node. 0 skips them.
@@ -180,6 +180,8 @@ fn loads(arguments: &Arguments) -> Vec<Load> {
         (Shape::Group, arguments.group_pods),
         (Shape::Member, arguments.members),
         (Shape::Returning, arguments.members),
+        // As many again stay pending.
+        (Shape::Outage, arguments.members / 2),
     ];
     let loads = loads.map(|(shape, pods)| Load { shape, nodes, pods, single_pods, is_full: full });
     loads

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
+use crate::ceiling::HOLD_NAMESPACE;
 use crate::control_plane::{ADMIN, Cluster, ControlPlane, Process};
 use crate::load::{Load, NAMESPACE, Shape};
 use crate::observer::Observer;
@@ -28,6 +29,8 @@ pub struct Measurement {
     pub first_bind_seconds: f64,
     /// The number of events.
     pub events: u32,
+    /// The number of holds at the end.
+    pub holds: usize,
     /// The time from the start of the process until the last event is written.
     pub cpu_seconds: f64,
     pub peak_mib: f64,
@@ -56,7 +59,7 @@ pub fn measure(
     let started = Instant::now();
     let mut process = rival.start(plane, load, settings);
     let binds = observer.binds(load.pods, &mut process);
-    let events = observer.events(load.pods);
+    let events = observer.events(load.events());
     let usage = Usage::of(process.id());
 
     // The ceiling does not watch for new pods.
@@ -67,9 +70,10 @@ pub fn measure(
         latencies.get(rank).map_or(f64::NAN, |time| time.as_secs_f64() * 1e3)
     };
     rival.check_holds(settings);
-    let needs_holds =
-        load.shape == Shape::Member && matches!(rival, Rival::Quorate | Rival::Ceiling);
+    let needs_holds = matches!(load.shape, Shape::Member | Shape::Outage)
+        && matches!(rival, Rival::Quorate | Rival::Ceiling);
     assert!(observer.has_seen_hold() || !needs_holds, "{} has set no hold", rival.label());
+    let holds = cluster.list::<Pod>(HOLD_NAMESPACE).len();
     drop(process);
     load.check(&cluster);
 
@@ -81,6 +85,7 @@ pub fn measure(
         with_events_per_second: per_second(binds.last.max(events.last)),
         first_bind_seconds: (binds.first - started).as_secs_f64(),
         events: events.count,
+        holds,
         cpu_seconds: usage.cpu_seconds,
         peak_mib: usage.peak_mib,
         p50_milliseconds: percentile(50),
@@ -116,11 +121,12 @@ impl fmt::Display for Measurement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{:.0} pods/s ({:.0} with events, {} of them), first write after {:.2} s, \
+            "{:.0} pods/s ({:.0} with events, {} of them), {} holds, first write after {:.2} s, \
              {:.2} CPU s, {:.1} MiB, p50 {:.1} ms",
             self.pods_per_second,
             self.with_events_per_second,
             self.events,
+            self.holds,
             self.first_bind_seconds,
             self.cpu_seconds,
             self.peak_mib,
