@@ -141,7 +141,10 @@ impl Load {
                 continue;
             }
             let node = node_number(&node.expect("a bound pod"));
-            assert!(self.shape != Shape::Outage || node % ZONES != 0, "node {node} is lost");
+            assert!(
+                self.shape != Shape::Outage || !node.is_multiple_of(ZONES),
+                "node {node} is lost"
+            );
             assert!(!self.is_full || node < self.roomy_nodes(), "node {node} was full");
             *on_node.entry(node).or_default() += 1;
             let group = pod.metadata.labels.and_then(|mut labels| labels.remove(GROUP));

@@ -201,6 +201,26 @@ fn make_room(
         return Step::manual(volume);
     }
 
+    let cordoned = wanted.iter().filter(|node| nodes.info(*node).is_cordoned());
+    let cordoned: BTreeSet<&Str> = cordoned.map(|node| nodes.name(node)).collect();
+    if occupied.is_empty() && !cordoned.is_empty() {
+        return once_back(format!(
+            "uncordon node {} after its maintenance",
+            words::any_of(cordoned)
+        ));
+    }
+    let away = displacing(replay, pod, view, occupied);
+    let other = occupied.is_empty().then_some("change what keeps the pod off the existing nodes");
+    Step::manual(add).adding(Label::Or, other).adding(Label::Or, away)
+}
+
+/// Advice to move stateless pods off the `occupied` nodes. None if none of them fits elsewhere.
+fn displacing(
+    replay: &Replay<'_>,
+    pod: &PodInfo,
+    view: &View<'_>,
+    occupied: &NodeSet,
+) -> Option<String> {
     let is_stateless = |other: &PodInfo| {
         !other.has_claims() && !other.is_of("DaemonSet") && view.memberships(other).is_empty()
     };
@@ -212,33 +232,23 @@ fn make_room(
     others.sort_by_key(|other| (other.template.priority, &other.key));
     others.truncate(DISPLACED_TRIED_MAX);
     others.retain(|other| {
-        let mut elsewhere = nodes.present().clone();
+        let mut elsewhere = view.nodes().present().clone();
         view.snapshot().node_of(&other.uid).into_iter().for_each(|own| elsewhere.remove(own));
         let next = other.stand_in(other.key.clone(), other.uid.clone());
         let fitting = replay.schedulers.of(other).fitting_nodes(&next, view, elsewhere);
         fitting.is_some_and(|nodes| !nodes.is_empty())
     });
 
-    let cordoned = wanted.iter().filter(|node| nodes.info(*node).is_cordoned());
-    let cordoned: BTreeSet<&Str> = cordoned.map(|node| nodes.name(node)).collect();
-    if occupied.is_empty() && !cordoned.is_empty() {
-        return once_back(format!(
-            "uncordon node {} after its maintenance",
-            words::any_of(cordoned)
-        ));
-    }
     let names: Vec<Str> = others.iter().map(|other| other.key.to_string().into()).collect();
     let is_lower = others.iter().any(|other| other.template.priority < pod.template.priority);
     let note =
         if is_lower { ". For a new member, Quorate preempts those of lower priority" } else { "" };
-    let away = match names.as_slice() {
+    match names.as_slice() {
         [] => None,
         [only] => Some(format!("make room: move {only} to other nodes{note}")),
         names => {
             let names = all_of(names.iter().take(DISPLACED_NAMED_MAX), usize::MAX);
             Some(format!("make room: move pods such as {names} to other nodes{note}"))
         }
-    };
-    let other = occupied.is_empty().then_some("change what keeps the pod off the existing nodes");
-    Step::manual(add).adding(Label::Or, other).adding(Label::Or, away)
+    }
 }

@@ -49,7 +49,8 @@ fn large_nodes_are_advised_before_more_small_ones() {
                  {name: l, zones: {a: 1, b: 1}, cpu: 8, memory: 32Gi}, \
                  {name: m, zones: {c: 1}, cpu: 4, memory: 16Gi}]";
     let database = "databases: [{engine: postgresql, size: 2, cpu: 3, memory: 2Gi}]";
-    let (pools, database) = (experiment("sizes.yaml", pools), experiment("pair.yaml", database));
+    let pools = experiment("sizes.yaml", pools);
+    let database = experiment("pair.yaml", database);
 
     let found = answer(&format!("what-if add {database} --count 13 --snapshot {pools}"));
 
