@@ -171,11 +171,12 @@ fn pods_without_constraints_spread_with_those_that_services_and_owners_pick_with
     let db = || pod("a").labels(DB);
     assert_eq!(fixture::score(&plugin(json!({})), db(), &cluster), Scored::Skipped);
     let key = |name: &str| crate::model::PodKey { namespace: "default".into(), name: name.into() };
-    let map = |pairs: &[(&str, &str)]| {
-        pairs.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect()
-    };
-    cluster.owners.services.insert(key("db"), map(DB));
-    cluster.owners.services.insert(key("web"), map(&[("app", "web")]));
+    for name in ["db", "web"] {
+        let service = json!({"metadata": {"namespace": "default", "name": name},
+            "spec": {"selector": {"app": name}}});
+        let service: crate::api::Service = serde_json::from_value(service).unwrap();
+        cluster.apply(crate::api::Change::upsert(service).into());
+    }
     // The host term is pods * ln(5 + 2) + 2. The zone term is pods * ln(4 + 2) + 4, where "no zone"
     // is the fourth zone.
     check_score(&cluster, json!({}), db(), [10, 8, 13, 6, 2], [38, 53, 15, 69, 100]);
