@@ -7,6 +7,8 @@
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used)]
 
 mod ceiling;
+#[path = "../../tests/it/child.rs"]
+mod child;
 #[allow(dead_code, unused_imports, reason = "the tests need more of it than a measurement does")]
 #[path = "../../tests/it/control_plane/mod.rs"]
 mod control_plane;

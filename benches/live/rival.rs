@@ -1,12 +1,12 @@
 //! The programs to compare, and how to start them.
 
 use std::path::PathBuf;
-use std::process::Command;
 use std::time::Duration;
 
 use clap::ValueEnum;
 
 use crate::ceiling::{HOLD_NAMESPACE, hold};
+use crate::child;
 use crate::control_plane::{ControlPlane, Process, QUORATE, get, wait_for};
 use crate::load::Load;
 
@@ -93,7 +93,7 @@ impl Rival {
         if self != Self::OtherQuorate {
             return plane.start_quorate(&arguments);
         }
-        let mut command = Command::new(settings.other_quorate.as_ref().expect("--other-quorate"));
+        let mut command = child::command(settings.other_quorate.as_ref().expect("--other-quorate"));
         command.args(arguments);
         Process::start(self.label(), command, plane.file("other-quorate.log"))
     }
@@ -108,7 +108,7 @@ impl Rival {
             }
             Self::Ceiling => {
                 let program = std::env::current_exe().expect("the path of this program");
-                let mut command = Command::new(program);
+                let mut command = child::command(program);
                 command.args(["ceiling", "--kubeconfig", &kubeconfig()]);
                 for (flag, value) in
                     [("--pods", load.pods), ("--nodes", load.nodes), ("--connections", connections)]

@@ -1,9 +1,8 @@
 //! Prints the medians of all rounds.
 
-use std::process::Command;
-
 use comfy_table::{CellAlignment, Table, presets};
 
+use crate::child;
 use crate::control_plane::KUBERNETES_VERSION;
 use crate::load::Shape;
 use crate::measurement::Measurement;
@@ -27,7 +26,7 @@ const COLUMNS: [&str; 11] = [
 
 /// How to repeat the measurement.
 pub fn head(arguments: &Arguments) -> String {
-    let commit = Command::new("git")
+    let commit = child::command("git")
         .args(["describe", "--always", "--dirty"])
         .current_dir(env!("CARGO_MANIFEST_DIR"))
         .output();

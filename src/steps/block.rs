@@ -84,7 +84,8 @@ mod tests {
             let check = Step::wait("").with([Command::new(first)]);
             let steps = [check, close, Step::patch("", Command::new(last))];
             let script = command_lines(&steps, Command::to_string).join("\n");
-            let output = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
+            let mut shell = std::process::Command::new("sh");
+            let output = shell.env_remove("KUBECONFIG").args(["-c", &script]).output().unwrap();
             (output.status.success(), String::from_utf8(output.stdout).unwrap())
         };
         assert_eq!(run(["true", "true"]), (true, "close\n".to_owned()));

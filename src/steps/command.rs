@@ -323,7 +323,8 @@ mod tests {
         for text in ["$(echo x)", "`echo x`", "it's", "a \"b\" \\n", "*", "~", "a;b", "!x", "", "#"]
         {
             let line = Command::new("printf").args(["[%s]"]).operand(text).to_string();
-            let output = std::process::Command::new("sh").args(["-c", &line]).output().unwrap();
+            let mut shell = std::process::Command::new("sh");
+            let output = shell.env_remove("KUBECONFIG").args(["-c", &line]).output().unwrap();
             assert_eq!(String::from_utf8(output.stdout).unwrap(), format!("[{text}]"), "{line}");
         }
     }

@@ -8,6 +8,8 @@
 // A test can panic.
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used)]
 
+#[path = "../it/child.rs"]
+mod child;
 #[allow(dead_code, unused_imports, reason = "the tests need more of it than chaos does")]
 #[path = "../it/control_plane/mod.rs"]
 mod control_plane;

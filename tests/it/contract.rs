@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::Value;
 
+use crate::child;
 use crate::command::{Answer, json, refused, run, saved_as};
 
 const CLUSTER: &str = r#"
@@ -397,7 +397,7 @@ fn recorded_decisions_of_kube_scheduler_are_the_same() {
 
 #[test]
 fn the_core_builds_without_kube_and_tokio() {
-    let output = Command::new(env!("CARGO"))
+    let output = child::build_tool(env!("CARGO"))
         .args(["tree", "--no-default-features", "-e", "normal", "--prefix", "none"])
         .current_dir(env!("CARGO_MANIFEST_DIR"))
         .output()

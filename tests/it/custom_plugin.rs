@@ -6,7 +6,7 @@ mod example;
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Output;
 use std::sync::LazyLock;
 use std::time::{Duration, SystemTime};
 
@@ -16,6 +16,7 @@ use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
+use crate::child;
 use crate::command::refused;
 use crate::control_plane::{ADMIN, Process, Signal, borrow, node, pod, wait_for};
 
@@ -44,7 +45,7 @@ fn last_change(file: impl AsRef<Path>) -> Option<SystemTime> {
 }
 
 fn run(arguments: &[&str]) -> Output {
-    Command::new(&*PROGRAM).args(arguments).current_dir(ROOT).output().unwrap()
+    child::command(&*PROGRAM).args(arguments).current_dir(ROOT).output().unwrap()
 }
 
 fn run_json(arguments: &[&str]) -> Value {
@@ -77,7 +78,7 @@ fn the_plugin_filters_scores_and_binds_on_a_real_api_server() {
     }
     cluster.create_namespace("quorate-system");
     let recording = plane.file("custom-plugin.recording").display().to_string();
-    let mut command = Command::new(&*PROGRAM);
+    let mut command = child::command(&*PROGRAM);
     command.args(["run", "--http-port=0", "--config", &config("run", 80), "--record", &recording]);
     command.env("KUBECONFIG", plane.kubeconfig(ADMIN));
     let mut daemon = Process::start("custom_plugin", command, plane.file("custom-plugin.log"));

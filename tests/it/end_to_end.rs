@@ -4,13 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::events::v1::Event;
 use serde_json::{Value, json};
 
+use crate::child;
 use crate::command::{program, refused, run, tested_presets};
 use crate::control_plane::{
     ACCOUNT, ADMIN, AuditEntry, Cluster, ControlPlane, Options, Process, QUORATE, Signal, borrow,
@@ -320,7 +321,7 @@ fn a_closed_log_does_not_affect_scheduling_or_shutdown() {
     drop(log);
     cluster.create(&ours("a"));
     cluster.wait_until_bound(NAMESPACE, "a", SOON);
-    let terminated = Command::new("kill").arg(daemon.id().to_string()).status().unwrap();
+    let terminated = child::command("kill").arg(daemon.id().to_string()).status().unwrap();
     assert!(terminated.success());
     let status =
         wait_for("the end of the daemon", Duration::from_secs(10), || daemon.try_wait().unwrap());

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use quorate::internal::analysis::audit::FindingKind;
 
+use crate::child;
 use crate::command::{Answer, run};
 use crate::fix::reader::{list, text};
 
@@ -106,7 +106,7 @@ fn each_printed_command_runs_on_the_same_input() {
         // `crds` reads no input, and its output goes to a cluster.
         for command in output.lines().filter_map(own_command).filter(|it| !it.starts_with("crds")) {
             assert!(inputs.iter().all(|input| command.contains(input)), "{arguments}: {command}");
-            let mut shell = Command::new("/bin/sh");
+            let mut shell = child::command("/bin/sh");
             shell.arg("-c").arg(format!("{} {command}", program.display()));
             shell.env("QUORATE", env!("CARGO_BIN_EXE_quorate")).env("KUBECONFIG", "/dev/null");
             Answer::of(&mut shell);

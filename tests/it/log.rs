@@ -1,12 +1,13 @@
 //! The daemon's log, when nobody reads it. No API server is needed.
 
 use std::io::{BufRead, BufReader, Write, pipe};
-use std::process::{Child, Command};
+use std::process::Child;
 use std::thread;
 use std::time::Duration;
 
 use serde_json::json;
 
+use crate::child;
 use crate::command::{program, saved};
 use crate::control_plane::{free_port, get, wait_for};
 
@@ -44,7 +45,7 @@ fn a_full_pipe_neither_stops_the_daemon_nor_its_end() {
         if is_read_later {
             assert!(lines.any(|line| line.unwrap().contains(&server)));
         }
-        Command::new("kill").arg(daemon.0.id().to_string()).status().unwrap();
+        child::command("kill").arg(daemon.0.id().to_string()).status().unwrap();
         let status = wait_for("the daemon to end", SOON, || daemon.0.try_wait().unwrap());
         assert_eq!(status.code(), Some(0));
     }

@@ -27,6 +27,7 @@ mod chaos;
 mod chart;
 mod check;
 mod check_config;
+mod child;
 mod clusters;
 mod command;
 #[cfg(feature = "kubernetes")]

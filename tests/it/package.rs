@@ -4,11 +4,12 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::process::Command;
+
+use crate::child;
 
 /// The lines that cargo prints.
 fn cargo(arguments: &[&str]) -> Vec<String> {
-    let mut command = Command::new(env!("CARGO"));
+    let mut command = child::build_tool(env!("CARGO"));
     let output = command.args(arguments).current_dir(env!("CARGO_MANIFEST_DIR")).output().unwrap();
 
     assert!(output.status.success(), "{output:?}");

@@ -1,9 +1,10 @@
 //! Commands that take long show on a terminal what they are doing.
 
 use std::fs::{self, File};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
+use crate::child;
 use crate::command::quorate;
 use crate::control_plane::wait_for;
 
@@ -15,10 +16,10 @@ fn a_command_that_waits_for_its_dump_says_so_and_then_prints_its_result() {
     fs::create_dir_all(&folder).unwrap();
     let pipe = format!("{folder}/dump");
     let screen = format!("{folder}/screen");
-    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    assert!(child::command("mkfifo").arg(&pipe).status().unwrap().success());
 
     // `script` of util-linux provides the terminal.
-    let mut terminal = Command::new("script")
+    let mut terminal = child::command("script")
         .args(["-qec", r#"stty rows 24 cols 80; cat "$PIPE" | "$QUORATE" --snapshot -"#])
         .arg("/dev/null")
         .envs([("QUORATE", env!("CARGO_BIN_EXE_quorate")), ("PIPE", &pipe), ("TERM", "xterm")])

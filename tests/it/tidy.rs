@@ -220,6 +220,19 @@ fn only_the_grant_permits_a_command_to_delete_a_claim() {
 }
 
 #[test]
+fn no_program_of_a_test_inherits_the_clusters_of_the_developer() {
+    let is_test = |path: &Path| path.starts_with("tests") || path.starts_with("benches");
+    let mut wrong = Vec::new();
+    for source in sources().iter().filter(|source| is_test(&source.path)) {
+        let is_exempt = ["child.rs", "tidy.rs"].iter().any(|file| source.path.ends_with(file));
+        if !is_exempt && source.lines.iter().any(|line| line.contains("Command::new")) {
+            wrong.push(format!("{}: use child::command", source.path.display()));
+        }
+    }
+    report(&wrong);
+}
+
+#[test]
 fn broken_rules_are_found() {
     assert!(is_tuple_let("    let (a, b) = (x, y);"));
     assert!(!is_tuple_let("    let (a, b) = split(x, y);"));

@@ -4,6 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::child;
+
 const PAGE: &str = include_str!("../../docs/start.md");
 
 /// A command of the page.
@@ -44,7 +46,7 @@ fn home(name: &str) -> PathBuf {
 /// The shell of a user who has `quorate` in the `PATH`, and no other variables.
 fn shell(home: &Path, line: &str) -> Command {
     let programs = Path::new(env!("CARGO_BIN_EXE_quorate")).parent().unwrap();
-    let mut shell = Command::new("/bin/sh");
+    let mut shell = child::command("/bin/sh");
     shell.args(["-c", line]).current_dir(home).env_clear();
     shell.env("HOME", home).env("PATH", programs);
     shell

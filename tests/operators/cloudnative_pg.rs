@@ -1,10 +1,10 @@
 //! CloudNativePG. It runs a Job for each member first, which decides the member's zone.
 
 use std::fs;
-use std::process::Command;
 
 use serde_json::{Value, json};
 
+use crate::child;
 use crate::control_plane::programs;
 use crate::control_plane::{ADMIN, Process, free_port};
 use crate::operator::{Operator, Scene};
@@ -46,7 +46,7 @@ fn start(scene: &Scene<'_>) -> Vec<Process> {
     fs::create_dir_all(folder.join("operator")).unwrap();
     fs::copy(&scene.program, folder.join(name)).unwrap();
     let (_, certificate) = plane.apiserver_address();
-    let mut operator = Command::new(folder.join(name));
+    let mut operator = child::command(folder.join(name));
     operator
         .args(["controller", "--metrics-bind-address=127.0.0.1:0"])
         .arg(format!("--webhook-port={}", free_port()))

@@ -13,6 +13,8 @@
 
 mod advice;
 mod altinity;
+#[path = "../it/child.rs"]
+mod child;
 mod cloudnative_pg;
 #[allow(dead_code, unused_imports, reason = "the tests need more of it")]
 #[path = "../it/control_plane/mod.rs"]

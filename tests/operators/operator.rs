@@ -6,6 +6,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::child;
 use crate::control_plane::programs::target;
 use crate::control_plane::{ADMIN, ControlPlane, Process};
 use crate::stage::SYSTEM;
@@ -77,7 +78,7 @@ fn go(folder: &Path, arguments: &[&str]) -> String {
 impl Scene<'_> {
     /// The command to run the program, as a user with all permissions.
     pub fn command(&self) -> Command {
-        self.with_access(Command::new(&self.program))
+        self.with_access(child::command(&self.program))
     }
 
     /// The same, with files that only a pod has: the name of its namespace, and addresses of
@@ -90,7 +91,7 @@ impl Scene<'_> {
         let script = "account=/run/secrets/kubernetes.io/serviceaccount \
             && mount -t tmpfs tmpfs /run && mkdir -p $account && cp namespace $account \
             && mount --bind hosts /etc/hosts && exec \"$0\" \"$@\"";
-        let mut command = Command::new("unshare");
+        let mut command = child::command("unshare");
         command.args(["--map-root-user", "--mount", "sh", "-c", script]).arg(&self.program);
         command.current_dir(folder);
         self.with_access(command)

@@ -4,10 +4,10 @@ use std::ffi::OsString;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
-use std::process::Command;
 
 use serde_json::Value;
 
+use crate::child;
 use crate::control_plane::programs::{self, quorate};
 use crate::control_plane::{ADMIN, ControlPlane};
 
@@ -33,7 +33,7 @@ impl Shell {
 
     /// Whether a command of `sh` succeeds.
     pub fn run(&self, command: &str) -> bool {
-        let mut shell = Command::new("sh");
+        let mut shell = child::command("sh");
         shell.args(["-c", command]).env("PATH", &self.path).env("KUBECONFIG", &self.kubeconfig);
         let output = shell.output().unwrap();
         eprintln!("$ {command}");

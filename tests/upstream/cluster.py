@@ -31,6 +31,9 @@ PATIENCE_SECONDS = 45
 # Below the ports of the Rust tests and of outgoing connections.
 PORTS = iter(random.sample(range(11_000, 20_000), 1000))
 
+# Some programs prefer this variable to their flag, and would reach the developer's own cluster.
+os.environ["KUBECONFIG"] = os.devnull
+
 
 class Cluster:
     def __init__(self, folder: Path) -> None:

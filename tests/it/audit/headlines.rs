@@ -1,5 +1,6 @@
 //! The first sentences and the map are true for the input.
 
+use crate::child;
 use crate::clusters::newcomer::newcomer;
 use crate::command::{Dump, run};
 
@@ -28,7 +29,7 @@ fn what_a_database_needs_is_not_called_copies_of_its_data() {
 #[test]
 #[cfg(target_os = "linux")]
 fn the_map_keeps_its_zones_at_60_columns() {
-    let output = std::process::Command::new("script")
+    let output = child::command("script")
         .args(["-qec", r#"stty rows 24 cols 60; "$QUORATE" --demo 2>/dev/null"#, "/dev/null"])
         .env("QUORATE", env!("CARGO_BIN_EXE_quorate"))
         .env("NO_COLOR", "1")

@@ -1,10 +1,10 @@
 //! `--manifests` judges databases that do not run yet.
 
 use std::fs;
-use std::process::Command;
 
 use serde_json::{Value, json};
 
+use crate::child;
 use crate::clusters::clones::{CLAIM, WARNING, cloned, empty, with_template};
 use crate::clusters::newcomer::{INPUTS, input, newcomer, required};
 use crate::clusters::{HOST, Set, ZONE, dump, set};
@@ -188,7 +188,7 @@ fn thousands_of_replicas_take_seconds() {
     let line =
         format!("ulimit -t 90; \"$0\" --example-zones --manifests {INPUTS}/replicas-4000.yaml");
     let output =
-        Command::new("sh").args(["-c", &line, env!("CARGO_BIN_EXE_quorate")]).output().unwrap();
+        child::command("sh").args(["-c", &line, env!("CARGO_BIN_EXE_quorate")]).output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success() && text.contains("not guarantee"), "{output:?}");
 }

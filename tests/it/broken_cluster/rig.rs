@@ -13,6 +13,7 @@ use kube::ResourceExt;
 use kube::api::{Api, ListParams, WatchEvent, WatchParams};
 use serde_json::{Value, json};
 
+use crate::child;
 use crate::command::tested_presets;
 use crate::control_plane::programs;
 use crate::control_plane::{
@@ -245,7 +246,7 @@ impl BreakableCluster {
 
     fn command(&self, script: &str) -> Command {
         let path = format!("{}:{}", self.plane.file("bin").display(), env::var("PATH").unwrap());
-        let mut command = Command::new("sh");
+        let mut command = child::command("sh");
         command
             .args(["-c", script])
             .env("PATH", path)

@@ -2,10 +2,11 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
+
+use crate::child;
 
 #[test]
 fn the_manifest_has_the_checksums_of_the_archives() {
@@ -17,7 +18,7 @@ fn the_manifest_has_the_checksums_of_the_archives() {
     }
     let run = |tag: &str| {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join(".ci/krew");
-        Command::new(script)
+        child::command(script)
             .args([tag, "https://example.com/x/releases/1"])
             .arg(&folder)
             .output()

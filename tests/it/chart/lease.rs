@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::process::Command;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 use std::{env, fs, thread};
@@ -18,6 +17,7 @@ use serde_json::{Value, json};
 use super::platforms::enforce;
 use super::{CHART, IMAGE, NAMESPACE, create_replica, objects, pod_spec};
 use crate::check::live::{SOON, problems, shell, try_shell};
+use crate::child;
 use crate::control_plane::{
     ACCOUNT, ADMIN, ControlPlane, Options, Process, QUORATE, Signal, node, pod, programs, wait_for,
 };
@@ -122,7 +122,7 @@ fn start_replica(plane: &ControlPlane, release: Release) -> Process {
 
     let old = old_program().filter(|_| release == Release::Old);
     let imitates = release == Release::Old && old.is_none() && places(plane) == [KUBE_SYSTEM];
-    let mut command = old.map_or_else(programs::quorate, Command::new);
+    let mut command = old.map_or_else(programs::quorate, child::command);
     for argument in spec["containers"][0]["args"].as_array().unwrap() {
         match argument.as_str().unwrap() {
             OWN_LEASE if imitates => command.arg("--leader-elect-resource-namespace=kube-system"),

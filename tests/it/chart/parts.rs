@@ -1,11 +1,11 @@
 //! Any part of the chart can be turned off with one switch, and each example renders.
 
 use std::collections::BTreeSet;
-use std::process::Command;
 
 use serde_json::{Value, json};
 
 use super::{CHART, helm, objects, template};
+use crate::child;
 use crate::command::saved_folder;
 
 const IMAGE: &str = "image.repository=\"quorate\"";
@@ -142,7 +142,8 @@ fn the_chart_works_as_a_dependency_with_a_condition() {
         "apiVersion": "v2", "name": "platform", "version": "1.0.0", "dependencies": [dependency],
     });
     let folder = saved_folder(&[("Chart.yaml", &parent.to_string()), ("charts/_none", "")]);
-    let copy = Command::new("cp").args(["-R", CHART, &format!("{folder}/charts/quorate")]).status();
+    let copy =
+        child::command("cp").args(["-R", CHART, &format!("{folder}/charts/quorate")]).status();
     assert!(copy.unwrap().success());
 
     for is_on in [true, false] {

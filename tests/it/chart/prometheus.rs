@@ -2,10 +2,10 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::{Value, json};
 
+use crate::child;
 use crate::control_plane::programs::assert_may_use_programs;
 
 /// Long enough for every alert.
@@ -16,7 +16,7 @@ const FAILED_CALL: &str = "quorate_calls_total{call=\"bind\",outcome=\"unknown\"
 /// Runs promtool in the folder of its tests.
 pub fn promtool(arguments: &[&str]) {
     assert_may_use_programs();
-    let output = Command::new("promtool")
+    let output = child::command("promtool")
         .args(arguments)
         .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/promtool"))
         .output()

@@ -1,9 +1,9 @@
 //! `.ci/release` checks and packs a release, as the workflow calls it.
 
 use std::path::PathBuf;
-use std::process::{self, Command};
-use std::{env, fs};
+use std::{env, fs, process};
 
+use crate::child;
 use crate::control_plane::programs;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -23,8 +23,8 @@ impl Folder {
 
     /// The output of a script, or its errors if it fails.
     fn run(&self, script: &str) -> Result<String, String> {
-        let mut command = Command::new("bash");
-        command.args(["-euc", script]).current_dir(&self.0).env_remove("KUBECONFIG");
+        let mut command = child::command("bash");
+        command.args(["-euc", script]).current_dir(&self.0);
         command.env("HOME", &self.0).env("CHECKOUT", env!("CARGO_MANIFEST_DIR"));
         let output = command.env("PROGRAM", env!("CARGO_BIN_EXE_quorate")).output().unwrap();
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::Value;
 
 use super::{NAMESPACE, objects};
+use crate::child;
 use crate::control_plane::programs;
 
 /// The manifests of a kustomization.
@@ -27,7 +27,7 @@ fn documents(text: &str) -> BTreeSet<String> {
 fn the_overlay_changes_only_the_namespace_of_the_scheduler() {
     let copy = Path::new(env!("CARGO_TARGET_TMPDIR")).join("namespace-overlay");
     fs::create_dir_all(&copy).unwrap();
-    let mut command = Command::new("cp");
+    let mut command = child::command("cp");
     command.args(["-R", "deploy", "config"]).arg(&copy).current_dir(env!("CARGO_MANIFEST_DIR"));
     assert!(command.status().unwrap().success());
     let overlay = copy.join("config/overlays/namespace");

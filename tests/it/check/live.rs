@@ -1,12 +1,13 @@
 //! `quorate check` on a real API server.
 
-use std::process::{Command, Output};
+use std::process::Output;
 use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 
+use crate::child;
 use crate::command::quorate;
 use crate::control_plane::programs;
 use crate::control_plane::{ADMIN, ControlPlane, Signal, borrow, node, pod, wait_for};
@@ -18,7 +19,7 @@ pub fn try_shell(plane: &ControlPlane, line: &str) -> Output {
     let [kubectl, helm] = ["kubectl", "helm"].map(programs::shell_words);
     let functions = [("kubectl", &*kubectl), ("helm", &helm), ("quorate", r#""$PROGRAM""#)];
     let functions = functions.map(|(name, words)| format!(r#"{name}() {{ {words} "$@"; }}"#));
-    Command::new("sh")
+    child::command("sh")
         .args(["-c", &format!("{}; {}", functions.join("; "), in_checkout(line))])
         .env("PROGRAM", env!("CARGO_BIN_EXE_quorate"))
         .env("KUBECONFIG", plane.kubeconfig(ADMIN))

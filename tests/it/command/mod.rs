@@ -18,10 +18,12 @@ use xxhash_rust::xxh3::xxh3_64;
 pub use self::answer::{Answer, check_json};
 pub use self::dump::{Dump, saved_list};
 
+use crate::child;
+
 /// Prepares a command in the root folder of the repository. `line` is split at its spaces, and
 /// `more` has the arguments that stay whole, such as paths.
 pub fn program(line: &str, more: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    let mut command = child::command(env!("CARGO_BIN_EXE_quorate"));
     command.args(line.split_whitespace()).args(more).current_dir(env!("CARGO_MANIFEST_DIR"));
     command
 }

@@ -8,6 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::wait_for;
+use crate::child;
 
 /// How long a killed process may take to end.
 const EXIT_SECONDS_MAX: u64 = 60;
@@ -53,7 +54,7 @@ impl Process {
             .process_group(0)
             .spawn()
             .unwrap_or_else(|e| panic!("failed to start {name} ({command:?}): {e}"));
-        let guard = Command::new("sh")
+        let guard = child::command("sh")
             .args(["-c", "read -r _; kill -9 \"$1\"", "guard", &child.id().to_string()])
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
@@ -115,7 +116,7 @@ impl Process {
             Signal::Stop => "STOP",
             Signal::Continue => "CONT",
         };
-        let sent = Command::new("sh")
+        let sent = child::command("sh")
             .args(["-c", "kill -s \"$1\" \"$2\"", "signal", name, &self.child.id().to_string()])
             .status()
             .expect("failed to start sh");
@@ -207,7 +208,7 @@ mod tests {
     const SOON: Duration = Duration::from_secs(30);
 
     fn shell(workspace: &Workspace, script: &str) -> Process {
-        let mut command = Command::new("sh");
+        let mut command = child::command("sh");
         command.args(["-c", script]);
         Process::start("sh", command, workspace.new_log("sh"))
     }

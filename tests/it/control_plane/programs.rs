@@ -12,6 +12,8 @@ use std::time::Duration;
 use clap::Parser;
 use xxhash_rust::xxh3::Xxh3;
 
+use crate::child;
+
 /// The release in `go.mod`. Programs that are built from modules do not know their version.
 pub const KUBERNETES_VERSION: &str = "v1.37.2";
 
@@ -29,7 +31,7 @@ pub fn command(name: &str) -> Command {
     if let Some(assets) = std::env::var_os("KUBEBUILDER_ASSETS") {
         let program = Path::new(&assets).join(name);
         if program.is_file() {
-            return Command::new(program);
+            return child::command(program);
         }
         let is_missing = name == "kube-apiserver";
         assert!(!is_missing, "KUBEBUILDER_ASSETS is set but there is no {}", program.display());
@@ -42,7 +44,7 @@ pub fn command(name: &str) -> Command {
 
     // All test processes share one build.
     static BUILT: OnceLock<PathBuf> = OnceLock::new();
-    let mut command = Command::new(BUILT.get_or_init(|| build(&target().join("control-plane"))));
+    let mut command = child::command(BUILT.get_or_init(|| build(&target().join("control-plane"))));
     command.arg(name);
     command
 }
@@ -69,7 +71,7 @@ pub fn assert_may_use_programs() {
 
 /// Go with the flags of all Go programs of the tests, so that they share compiled packages.
 pub fn go() -> Command {
-    Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/go"))
+    child::build_tool(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/go"))
 }
 
 /// The target directory of cargo. Examples do not get its path, but they are inside it.
@@ -88,9 +90,9 @@ pub fn target() -> &'static Path {
 /// if it is their first argument.
 pub fn quorate() -> Command {
     if let Some(program) = option_env!("CARGO_BIN_EXE_quorate") {
-        return Command::new(program);
+        return child::command(program);
     }
-    let mut command = Command::new(std::env::current_exe().expect("the path of this program"));
+    let mut command = child::command(std::env::current_exe().expect("the path of this program"));
     command.arg("quorate");
     command
 }

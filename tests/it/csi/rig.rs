@@ -3,7 +3,6 @@
 use std::fs;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
-use std::process::Command;
 use std::sync::LazyLock;
 use std::time::Duration;
 
@@ -12,6 +11,7 @@ use k8s_openapi::api::storage::v1::CSIStorageCapacity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use serde_json::{Value, json};
 
+use crate::child;
 use crate::command::quorate;
 use crate::control_plane::cluster::from_json;
 use crate::control_plane::programs::{go, target};
@@ -190,7 +190,7 @@ impl Rig {
     }
 
     fn run(&mut self, name: &str, flags: &[&str], ready: &str) {
-        let mut command = Command::new(PROGRAMS.join(name));
+        let mut command = child::command(PROGRAMS.join(name));
         command.args(flags).current_dir(self.plane.file("")).env("NAMESPACE", NAMESPACE);
         let mut process = Process::start(name, command, self.plane.file(&format!("{name}.log")));
         process.wait_for_line(ready, SOON);

@@ -1,10 +1,9 @@
 //! What `fix` and `plan` advise for clusters that are sick, full or only partly known.
 
-use std::process::Command;
-
 use serde_json::{Value, json};
 
 use super::{CHANGES, advise, movable};
+use crate::child;
 use crate::clusters::manifests::postgres;
 use crate::clusters::objects::{PATCH, autoscaled, crowded, hosts};
 use crate::command::{Dump, json, run, saved_folder, saved_list};
@@ -152,7 +151,7 @@ fn no_command_starts_an_update_that_restarts_several_members_at_once() {
 /// Runs commands with a kubectl that prints its arguments, and fails if they match a pattern.
 fn with_kubectl(script: &str, failing: &str) -> (bool, String) {
     let kubectl = format!("kubectl() {{ echo \"$*\"; case \"$*\" in {failing}) false;; esac; }}");
-    let output = Command::new("sh")
+    let output = child::command("sh")
         .args(["-c", &format!("{kubectl}\n{script}")])
         .current_dir(saved_folder(&[]))
         .output()

@@ -3,11 +3,13 @@
 use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 use serde_json::{Value, json};
+
+use crate::child;
 
 /// The path of the browser, if none of these is on the PATH.
 const SETTING: &str = "QUORATE_TEST_BROWSER";
@@ -41,8 +43,8 @@ impl Browser {
         _ = std::fs::remove_dir_all(&folder);
         std::fs::create_dir_all(&folder).unwrap();
         let pipes = [folder.join("in"), folder.join("out")];
-        assert!(Command::new("mkfifo").args(&pipes).status().unwrap().success());
-        let process = Command::new("sh")
+        assert!(child::command("mkfifo").args(&pipes).status().unwrap().success());
+        let process = child::command("sh")
             .args(["-c", START, "sh", "--headless", "--remote-debugging-pipe", "--disable-gpu"])
             .args(["--no-first-run", "--disable-background-networking", "--disable-sync"])
             .args(["--disable-component-update", "--disable-quic"])

@@ -9,11 +9,10 @@ mod namespaces;
 mod tools;
 mod untidy;
 
-use std::process::Command;
-
 use serde_json::{Value, json};
 
 use crate::audit::folders::{BUDGET, DATABASE, WEB};
+use crate::child;
 use crate::command::{json, run, saved_folder};
 
 const SAFE: &str = "  affinity: {podAntiAffinityType: required}\n";
@@ -170,7 +169,7 @@ fn what_is_not_known_leads_to_the_same_question_for_each_environment() {
             .prints(&format!("{question} -\n"));
         let line = answer.stdout.lines().find(|line| line.contains("it's old\"")).unwrap();
         let line = line.trim().trim_start_matches("More:");
-        let output = Command::new("sh").args(["-c", line]).output().unwrap();
+        let output = child::command("sh").args(["-c", line]).output().unwrap();
         let text = String::from_utf8(output.stdout).unwrap();
         assert!(
             line.contains(&question) && !text.is_empty() && !text.contains("may change"),

@@ -2,12 +2,12 @@
 
 use std::fmt::Write;
 use std::os::unix::fs::symlink;
-use std::process::Command;
 
 use serde_json::json;
 
 use super::{ask, is_known};
 use crate::audit::folders::{DATABASE, WEB};
+use crate::child;
 use crate::command::{Dump, json, refused, run, saved, saved_folder};
 
 #[test]
@@ -187,7 +187,7 @@ fn the_command_for_a_database_without_known_pods_runs() {
             let screen = run(question, &[&folder]).stdout;
             let (_, command) = screen.split_once("More:").unwrap();
             let line = command.lines().next().unwrap();
-            let output = Command::new("sh").args(["-c", line]).output().unwrap();
+            let output = child::command("sh").args(["-c", line]).output().unwrap();
             assert!(matches!(output.status.code(), Some(0 | 1)), "{line}: {output:?}");
         }
     }

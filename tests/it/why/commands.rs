@@ -1,13 +1,13 @@
 //! The commands that `why` prints help, and are safe to paste into a shell.
 
 use std::path::Path;
-use std::process::Command;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::changes;
 use super::kubectl::{Cluster, without_waits};
+use crate::child;
 use crate::command::{Dump, saved_folder};
 
 #[test]
@@ -22,7 +22,7 @@ fn text_of_tenants_does_not_run_in_a_shell() {
 
         for command in commands {
             let script = format!("kubectl() {{ :; }}; {command}");
-            let status = Command::new("bash").args(["-c", &script]).current_dir(&folder).status();
+            let status = child::command("bash").args(["-c", &script]).current_dir(&folder).status();
             assert!(status.unwrap().success(), "{command}");
             assert_eq!(std::fs::read_dir(&folder).unwrap().count(), 0, "{command}");
         }

@@ -8,13 +8,12 @@ mod cluster;
 mod judge;
 mod objects;
 
-use std::process::Command;
-
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
 use self::cluster::{Cluster, Database, Engine, Host, Members, PROPERTIES};
 use self::judge::{Fault, fault};
+use crate::child;
 use crate::command::Answer;
 
 const STRATEGIES: [&str; 3] = ["quorate", "kube-scheduler", "hard"];
@@ -43,7 +42,7 @@ fn place<'a>(cluster: &'a Cluster, strategy: &str, name: &str) -> Vec<Vec<&'a Ho
     write("experiment.yaml", experiment);
 
     let program = std::env::var("QUORATE_REGRETS_PROGRAM");
-    let mut command = Command::new(program.as_deref().unwrap_or(env!("CARGO_BIN_EXE_quorate")));
+    let mut command = child::command(program.as_deref().unwrap_or(env!("CARGO_BIN_EXE_quorate")));
     let report = Answer::of(command.args(["simulate", &folder, "--output=json"])).json();
     let hosts = cluster.databases.iter().map(|database| {
         let new = (database.running.len()..database.size).filter_map(|member| {
