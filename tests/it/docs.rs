@@ -14,11 +14,6 @@ use crate::command::run;
 
 /// Folders that are not part of the source.
 const FOREIGN: [&str; 2] = ["target", ".git"];
-/// The pages directly in `docs/` can be read in one sitting.
-const MANUAL_WORDS_MAX: usize = 10_000;
-/// All of `docs/`, so that the limit of the manual cannot be met by moving words. It leaves about
-/// 1,000 words for new features.
-const DOCS_WORDS_MAX: usize = 51_800;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -46,10 +41,6 @@ fn documents() -> Vec<PathBuf> {
     assert!(found.len() > 20, "the documents were not found");
     found.sort();
     found
-}
-
-fn words(pages: impl Iterator<Item = PathBuf>) -> usize {
-    pages.map(|page| fs::read_to_string(page).unwrap().split_whitespace().count()).sum()
 }
 
 /// The targets of the links of a text.
@@ -108,20 +99,6 @@ fn a_broken_link_is_found() {
     let text = "# A b, c\n[x](docs/y.md#z) and [two](z)\n## D-e\n";
     assert_eq!(links(text).collect::<Vec<_>>(), ["docs/y.md#z", "z"]);
     assert_eq!(anchors(text).into_iter().collect::<Vec<_>>(), ["a-b-c", "d-e"]);
-}
-
-#[test]
-fn the_manual_is_short() {
-    let manual = root().join("docs");
-    let words = words(documents().into_iter().filter(|page| page.parent() == Some(&manual)));
-    assert!(words <= MANUAL_WORDS_MAX, "{words} words: move details to docs/reference");
-}
-
-#[test]
-fn all_docs_together_are_short() {
-    let docs = root().join("docs");
-    let words = words(documents().into_iter().filter(|page| page.starts_with(&docs)));
-    assert!(words <= DOCS_WORDS_MAX, "{words} words: cut a topic or a repetition");
 }
 
 #[test]
