@@ -12,6 +12,7 @@ use super::post_filter::{PostFilterPlugin, VictimPlugin};
 use crate::config::{Base, FieldPath, PluginPoints, Point, decode};
 use crate::groups::Presets;
 use crate::model::Str;
+use crate::steps::printable;
 
 /// A plugin for the [`Registry`].
 #[derive(Clone, Copy, Debug)]
@@ -54,12 +55,12 @@ pub struct Instance {
     pub scores: Vec<(Str, u32, Arc<dyn SetPlugin>)>,
 }
 
-/// Why the arguments of a plugin are invalid.
+/// Why the arguments of a plugin are invalid. The message is one line, whatever it quotes.
 #[derive(Debug, thiserror::Error)]
 pub enum ArgsError {
-    #[error("{0}")]
+    #[error("{}", printable(.0))]
     Decode(String),
-    #[error("{field}: {value}: expected {expected}")]
+    #[error("{}: {}: expected {expected}", printable(.field), printable(.value))]
     Invalid { field: String, value: String, expected: String },
 }
 
