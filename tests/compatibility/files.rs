@@ -115,6 +115,36 @@ fn rules_of_admission_that_stand_as_custom_resources_replay_to_the_same_effects(
 }
 
 #[test]
+fn a_configuration_keeps_its_rules_and_their_recording_replays() {
+    let folder = "tests/compatibility/8fc23564";
+    let written: Value = serde_saphyr::from_str(&read("8fc23564", "rules.yaml")).unwrap();
+    let opened = json(&format!("check {folder}/rules.yaml -o json"));
+    let rules = &written["profiles"][0]["pluginConfig"][0]["args"];
+    assert!(is_within(rules, &opened["profiles"][0]["args"]["Rules"]), "{opened}");
+
+    let report = json(&format!("replay {folder}/rules.jsonl -o json"));
+    assert!(report["effects"] == 4 && report["divergence"].is_null(), "{report}");
+}
+
+#[test]
+fn a_dump_keeps_the_installed_profiles_and_answers_for_their_rules() {
+    let file = "tests/compatibility/8fc23564/profiles.json";
+    let old: Value = serde_json::from_str(&read("8fc23564", "profiles.json")).unwrap();
+    let again = json(&format!("dump --snapshot {file}"));
+    assert!(is_within(&old["items"], &again["items"]), "{again}");
+
+    run("why shop/orders-2", &[file]).says("rule fast-disks");
+}
+
+#[test]
+fn a_preset_keeps_the_field_that_shows_its_health() {
+    let folder = unpacked("8fc23564", "inputs.tar.gz", "health").join("config/presets");
+    let text = fs::read_to_string(folder.join("elasticsearch-eck.yaml")).unwrap();
+    let resource = Preset::parse("elasticsearch-eck", &text).unwrap().custom_resource.unwrap();
+    assert_eq!(resource.health.as_deref(), Some("status.health"));
+}
+
+#[test]
 fn restored_pods_lose_no_field_and_are_one_database() {
     let file = "tests/compatibility/c62d7c62/restored.json";
     let old: Value = serde_json::from_str(&read("c62d7c62", "restored.json")).unwrap();

@@ -8,7 +8,7 @@ mod stored;
 /// The example plugin of the release compiles, and passes its own test.
 #[allow(dead_code, reason = "its `main` is the whole program")]
 mod plugin {
-    include!("1fad79d4/custom_plugin.rs.in");
+    include!("8fc23564/custom_plugin.rs.in");
 }
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,9 +40,12 @@ fn read(release: &str, file: &str) -> String {
     std::fs::read_to_string(path(release, file)).unwrap()
 }
 
-/// A flag, a metric or a value of the chart can end only with a step in the changelog.
+/// A flag, a metric or a value of the chart can end only with a step in the changelog. The steps
+/// that lead to the first release name much that it still has, so they do not count.
 fn may_be_gone(name: &str) -> bool {
-    include_str!("../../CHANGELOG.md").contains(&format!("`{name}`"))
+    let changelog = include_str!("../../CHANGELOG.md");
+    let (steps, _) = changelog.split_once("### Steps of an upgrade from 1fad79d4").unwrap();
+    steps.contains(&format!("`{name}`"))
 }
 
 fn json(line: &str) -> Value {

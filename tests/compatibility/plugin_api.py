@@ -144,6 +144,8 @@ class Listing:
 def broken(release: Path, lines: set[str]) -> list[str]:
     """An item may go or change if the changelog names it in backticks, also as `Type::{a, b}`."""
     changelog = (FOLDER / "../../CHANGELOG.md").read_text()
+    # The steps that lead to the first release name much that it still has.
+    changelog = changelog[: changelog.index("### Steps of an upgrade from 1fad79d4")]
     lists = re.findall(r"`(\w+)::\{([^`]+)\}`", changelog)
     listed = {f"{owner}::{one}" for owner, names in lists for one in names.split(", ")}
 

@@ -21,6 +21,7 @@ ARCHIVES = {
     "inputs.tar.gz": ["config/presets", "simulations/service-catalog", ":!*.md"],
 }
 # The test of an upgrade needs these. A program cannot write them without a cluster.
+TEMPLATE = FOLDER / "8fc23564"
 COPIED = ("move.yaml", "policy.yaml", "routes.txt")
 METRIC = re.compile(r'name: "((?:quorate|scheduler|leader)_\w+)"')
 TIMELINE = "--timeline simulations/service-catalog --compare parity -o json"
@@ -100,7 +101,7 @@ def record(name: str, program: str) -> None:
                 archive.add(path, filter=without_owner)
     shutil.copy("config/quorate.yaml", folder / "config.yaml")
     for file in COPIED:
-        (folder / file).write_text((FOLDER / "1fad79d4" / file).read_text())
+        (folder / file).write_text((TEMPLATE / file).read_text())
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ from kube import Json, Pod
 
 NAMESPACE = "quorate-system"
 CHART = kube.REPOSITORY / "deploy/chart"
-OLD_RELEASE = "1fad79d4"
+RELEASE = "8fc23564"
 
 IMAGE = "image.repository=test.invalid/quorate,image.tag=new,image.pullPolicy=Never"
 GUARD = "evictionGuard.enabled=true"
@@ -40,17 +40,22 @@ def install(*values: str, chart: Path = CHART) -> None:
 
 def old_release() -> tuple[Path, str]:
     """The chart of the last release, and the values for its program."""
-    archive = kube.STATE / "old.tar"
-    kube.run("git", "-C", kube.REPOSITORY, "archive", f"--output={archive}", OLD_RELEASE, "deploy")
-    kube.run("tar", "--extract", "--file", archive, "--directory", kube.STATE)
-    chart = kube.STATE / "deploy/chart"
-    if os.environ["OLD_QUORATE"]:
-        return chart, "image.tag=old"
+    tag = "old" if os.environ["OLD_QUORATE"] else "new"
+    return _unpack(f"{RELEASE}/installation.tar.gz"), f"image.tag={tag}"
 
-    # The new program stands in for it. It needs one more permission, and a flag for open metrics.
+
+def release_with_open_metrics() -> tuple[Path, str]:
+    """The chart of 1fad79d4, and the permission and flag with which today's program imitates it."""
     rule = {"apiGroups": "coordination.k8s.io", "resources": "leases", "verbs": "list"}
     values = [f"rbac.extraRules[0].{field}[0]={value}" for field, value in rule.items()]
-    return chart, ",".join([*values, "extraArgs[0]=--bind-address=0.0.0.0"])
+    values.append("extraArgs[0]=--bind-address=0.0.0.0")
+    return _unpack("1fad79d4/deploy.tar.gz"), ",".join(values)
+
+
+def _unpack(archive: str) -> Path:
+    file = kube.REPOSITORY / "tests/compatibility" / archive
+    kube.run("tar", "--extract", "--file", file, "--directory", kube.STATE)
+    return kube.STATE / "deploy/chart"
 
 
 def helm(*arguments: str | Path) -> str:

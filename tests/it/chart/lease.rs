@@ -1,7 +1,7 @@
-//! There is one Lease and one leader, also while 1fad79d4 is upgraded and rolled back.
+//! There is one Lease and one leader, also while a release is upgraded and rolled back.
 //!
-//! `OLD_QUORATE` names a build of that commit. Without it, today's program runs in its place, with
-//! the Lease that the old one would choose, and the right to list Leases.
+//! `OLD_QUORATE` names a build of 8fc23564. Without it, today's program runs in its place. Today's
+//! program always stands in for 1fad79d4, whose Lease can be in kube-system.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -120,8 +120,8 @@ fn start_replica(plane: &ControlPlane, release: Release) -> Process {
     let config = plane.file(&format!("replica-{id}.yaml"));
     fs::write(&config, &files["quorate.yaml"]).unwrap();
 
-    let old = old_program().filter(|_| release == Release::Old);
-    let imitates = release == Release::Old && old.is_none() && places(plane) == [KUBE_SYSTEM];
+    let imitates = release == Release::Old && places(plane) == [KUBE_SYSTEM];
+    let old = old_program().filter(|_| release == Release::Old && !imitates);
     let mut command = old.map_or_else(programs::quorate, child::command);
     for argument in spec["containers"][0]["args"].as_array().unwrap() {
         match argument.as_str().unwrap() {
@@ -172,22 +172,31 @@ fn places(plane: &ControlPlane) -> Vec<&'static str> {
     [KUBE_SYSTEM, NAMESPACE].into_iter().filter(has_lease).collect()
 }
 
-/// Upgrades 1fad79d4, whose Lease is in `place`, and rolls it back, while pods arrive.
+/// Installs the old release, whose Lease will be in `place`.
+fn install(plane: &ControlPlane, tool: Tool, place: &str) {
+    let archive = if place == KUBE_SYSTEM {
+        "1fad79d4/deploy.tar.gz"
+    } else {
+        "8fc23564/installation.tar.gz"
+    };
+    let folder = plane.file("");
+    shell(plane, &format!("tar -xzf tests/compatibility/{archive} -C '{}'", folder.display()));
+    shell(plane, &tool.command(plane, Release::Old));
+    if place == KUBE_SYSTEM {
+        // Today's program needs one more right than that release has granted.
+        shell(plane, "kubectl create clusterrole imitation --verb=list --resource=leases");
+        let binding = "kubectl create clusterrolebinding imitation --clusterrole=imitation";
+        shell(plane, &format!("{binding} --user={ACCOUNT}"));
+        let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
+        plane.cluster().post(leases, &json!({"metadata": {"name": "quorate"}})).unwrap();
+    }
+}
+
+/// Upgrades a release whose Lease is in `place`, and rolls it back, while pods arrive.
 fn check(tool: Tool, place: &str) {
     let plane = ControlPlane::start(Options::default());
     let cluster = plane.cluster();
-    let archive = "tests/compatibility/1fad79d4/installation.tar.gz";
-    shell(&plane, &format!("tar -xzf {archive} -C '{}'", plane.file("").display()));
-    shell(&plane, &tool.command(&plane, Release::Old));
-    if old_program().is_none() {
-        shell(&plane, "kubectl create clusterrole imitation --verb=list --resource=leases");
-        let binding = "kubectl create clusterrolebinding imitation --clusterrole=imitation";
-        shell(&plane, &format!("{binding} --user={ACCOUNT}"));
-    }
-    if place == KUBE_SYSTEM {
-        let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
-        cluster.post(leases, &json!({"metadata": {"name": "quorate"}})).unwrap();
-    }
+    install(&plane, tool, place);
     cluster.create(&node("n1").resource("pods", "10000").build());
 
     let mut replicas = Replicas { plane: &plane, running: Vec::new(), ended: Vec::new() };

@@ -56,7 +56,7 @@ def alerts() -> None:
 def alerts_after_upgrade() -> None:
     """An upgrade closes the metrics, and a Prometheus that can no longer read them says so."""
     nodes.start(*THREE)
-    monitoring.install_chart(*quorate.old_release())
+    monitoring.install_chart(*quorate.release_with_open_metrics())
     for release, reuse in ((SCHEDULING, "--reuse-values"), (WATCHING, "--reset-then-reuse-values")):
         place = (release.name, quorate.CHART, f"--namespace={release.namespace}")
         kube.run("helm", "upgrade", *place, reuse, "--set=image.tag=new", "--wait")

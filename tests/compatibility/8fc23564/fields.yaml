@@ -1,10 +1,10 @@
 audit --if-lost zone=b --snapshot tests/compatibility/1ead4f7/dump.json -o json:
-  ".": accepted domains drains drainsLeftOut findings groups ifLost levels pairs pairsLeftOut primaries risk schema summary unknown unknownDatabases
+  ".": accepted domains drains drainsLeftOut findings groups ifLost levels pairs pairsLeftOut primaries retainedVolumes risk schema summary unknown unknownDatabases
   ".findings[]": cause domains group impact kind remedy severity takesQuorum text title
   ".findings[].remedy": commands field resource steps text
-  ".findings[].remedy.steps[]": commands hints kind needsPerson text undo
+  ".findings[].remedy.steps[]": commands hints kind manual needsPerson text undo
   ".groups[]": basis canLose cluster countedAsLost dependsOn down levels lostByDeclared lostByPairs namespace outage part placed policy preset primary racks rule ruleIsGuess ruleReason serves size sizeSource unit unknown
-  ".groups[].basis": assumedCopies canAsk check engine facts guess isAnswered needs requirement
+  ".groups[].basis": assumedCopies canAsk check engine facts guess isAnswered needs otherRequirements requirement
   ".groups[].basis.facts[]": field origin text
   ".groups[].basis.requirement": name needed replicationFactor rule selector
   ".groups[].basis.requirement.selector": matchLabels
@@ -42,22 +42,23 @@ why ledger-pxc-0 --snapshot tests/compatibility/1ead4f7/dump.json -o json:
   ".zones[]": feasible members nodes reasons zone
   ".zones[].reasons[]": nodes reason
 plan --snapshot tests/compatibility/1ead4f7/dump.json -o json:
-  ".": after before databases moves remaining schema
+  ".": after before cost databases moves remaining schema
   ".after": databases stops
   ".before": databases stops
   ".before.databases[]": domains name
-  ".moves[]": commands cordoned database from kind namespace partner pinned pod steps text to unknownVolumes until waits
-  ".moves[].steps[]": commands hints kind needsPerson text undo
+  ".cost": byPerson byQuorate copiedBytes possiblePrimaryChanges primaryChanges
+  ".moves[]": changesPrimary commands copiedBytes cordoned database from kind madeBy namespace partner pinned pod steps text to unknownVolumes until waits
+  ".moves[].steps[]": commands hints kind manual needsPerson text undo
 fix shop/queue --snapshot tests/compatibility/1ead4f7/dump.json -o json:
   ".": changes schema
   ".changes[]": accepted finding patch rejected
   ".changes[].finding": cause domains group impact kind remedy severity takesQuorum text title
   ".changes[].finding.remedy": commands field resource steps text
-  ".changes[].finding.remedy.steps[]": commands hints kind needsPerson text undo
+  ".changes[].finding.remedy.steps[]": commands hints kind manual needsPerson text undo
 assumptions shop/queue --snapshot tests/compatibility/1ead4f7/dump.json -o json:
   ".": groups schema
   ".groups[]": basis canLose cluster countedAsLost dependsOn down levels lostByDeclared lostByPairs namespace outage part placed policy preset primary racks rule ruleIsGuess ruleReason serves size sizeSource unit unknown
-  ".groups[].basis": assumedCopies canAsk check engine facts guess isAnswered needs requirement
+  ".groups[].basis": assumedCopies canAsk check engine facts guess isAnswered needs otherRequirements requirement
   ".groups[].basis.facts[]": field origin text
   ".groups[].basis.requirement": name needed replicationFactor rule selector
   ".groups[].basis.requirement.selector": matchLabels
@@ -70,7 +71,7 @@ check --snapshot tests/compatibility/1ead4f7/dump.json -o json:
 what-if lose zone=b --snapshot tests/compatibility/1ead4f7/dump.json -o json:
   ".": assumed canAsk down groups hosts lost members nodes nodesToRebuild schema unknown unknownDatabases unreadCharts
   ".groups[]": canLose dependency group left lost needed outage placed
-  ".members[]": groups node outcome pod preempts reason
+  ".members[]": groups losesData node outcome pod preempts reason
   ".nodes": add copiesLeft firstPending isSafe obstacle pending refusal stoppedBy unknown
   ".nodes.add[]": count like pool zone
   ".nodes.obstacle": kind level
@@ -80,7 +81,7 @@ what-if lose zone=b --snapshot tests/compatibility/1ead4f7/dump.json -o json:
   ".nodesToRebuild.obstacle": kind level
   ".nodesToRebuild.stoppedBy": level name
 what-if drain b1 --snapshot tests/compatibility/1ead4f7/dump.json -o json:
-  ".": alreadyDown dependsOnChance interrupted mayAddNode mayBePreempted mayBlock mayComplete mayStop nodes now ordersLimitedTo pendingBecause pendingMembers preempted schema stoppedBy stops unknown unknownBudgets unknownDatabases unknownReturns waits waitsForUnsealing withoutSafeRoom
+  ".": accepted alreadyDown deniedBy dependsOnChance interrupted losesData mayAddNode mayBePreempted mayBlock mayComplete mayStop nodes now ordersLimitedTo pendingBecause pendingMembers preempted schema stoppedBy stops unhealthy unknown unknownBudgets unknownDatabases unknownReturns waits waitsForUnsealing wiped withoutSafeRoom
   ".nodes[]": blocked node notReady steps
   ".nodes[].steps[]": members otherPods pending replacedPrimaries
   ".now": down unknown unreadCharts
@@ -140,14 +141,15 @@ simulate --demo --seeds 1..3 -o json:
   ".unsafeSeeds": database parity
 presets -o json:
   "[]": customResource defaultPlacement fixture name note parts release schedulerField source title verified
-  "[].customResource": group kind plural size
-  "[].parts[]": allOwned claims cluster coordinated copies copiesApartBy copiesFrom engine firstConsumers initialPrimary initialPrimaryLabel match member name needed part rack remedy replicationFactor restart role rule rules size synchronous voters why
+  "[].customResource": group health kind plural size
+  "[].parts[]": allOwned claims cluster coordinated copies copiesApartBy copiesFrom election elections engine firstConsumers holdsShards initialPrimary initialPrimaryLabel match member name needed needsNoBudget pairedByOrdinal part promotes rack remedy replicationFactor restart role rule rules size stopHook synchronous voters why
   "[].parts[].claims": matchExpressions matchLabels
   "[].parts[].claims.matchExpressions[]": key operator
   "[].parts[].claims.matchLabels": app
   "[].parts[].copies": basis source text
   "[].parts[].copiesFrom": apartBy needed replicationFactor resource
   "[].parts[].copiesFrom.resource": group kind plural
+  "[].parts[].elections[]": election field
   "[].parts[].firstConsumers": matchExpressions matchLabels
   "[].parts[].firstConsumers.matchExpressions[]": key operator
   "[].parts[].firstConsumers.matchLabels": app
@@ -155,8 +157,8 @@ presets -o json:
   "[].parts[].match": matchExpressions matchLabels
   "[].parts[].match.matchExpressions[]": key operator values
   "[].parts[].match.matchLabels": app application component controller etcd kind role technology tier
-  "[].parts[].remedy": antiAffinity awaitsPendingPods budget edit inherited labelled object ownHosts promotedBy racks replace replicas resizes schedulerName spread
-  "[].parts[].remedy.budget": awaitsReplicas bypassedBy how howIfSingle movesPrimary releasesRack restartsSingle setting writtenBack
+  "[].parts[].remedy": antiAffinity awaitsPendingPods budget edit inherited labelled object onlyOddSizes ownHosts promotedBy racks replace replicas resizes schedulerName spread
+  "[].parts[].remedy.budget": awaitsReplicas bypassedBy how howIfSingle movesPrimary operator releasesRack restartsSingle setting switchesOnce writtenBack
   "[].parts[].remedy.budget.bypassedBy": app
   "[].parts[].remedy.budget.setting": field note value
   "[].parts[].remedy.budget.setting.value": maxUnavailable
@@ -184,7 +186,7 @@ presets -o json:
   "[].parts[].voters.matchExpressions[]": key operator values
   "[].schedulerField": field fields none note onlyNew
 presets engines -o json:
-  "[]": images name tested title
+  "[]": election images name tested title
 version -o json:
   ".": schema version
 why etcd-2 --snapshot tests/compatibility/9183ded6/waiting.json -o json:
@@ -200,12 +202,12 @@ why etcd-2 --snapshot tests/compatibility/9183ded6/waiting.json -o json:
   ".zones[]": feasible members nodes reasons zone
   ".zones[].reasons[]": nodes reason
 audit --snapshot tests/compatibility/9183ded6/answers.json -o json:
-  ".": accepted domains drains drainsLeftOut findings groups levels pairs pairsLeftOut primaries risk schema summary unknown unknownDatabases
+  ".": accepted domains drains drainsLeftOut findings groups levels pairs pairsLeftOut primaries retainedVolumes risk schema summary unknown unknownDatabases
   ".findings[]": cause domains group impact kind remedy severity takesQuorum text title
   ".findings[].remedy": commands field resource steps text
   ".findings[].remedy.steps[]": commands kind text
   ".groups[]": basis canLose cluster countedAsLost dependsOn down levels lostByDeclared lostByPairs namespace outage part placed policy preset primary racks rule ruleIsGuess ruleReason serves size sizeSource unit unknown
-  ".groups[].basis": assumedCopies canAsk check engine facts guess isAnswered needs requirement
+  ".groups[].basis": assumedCopies canAsk check engine facts guess isAnswered needs otherRequirements requirement
   ".groups[].basis.facts[]": field origin text
   ".groups[].basis.requirement": name pods rule
   ".groups[].levels[]": allowed domains feasible key lostBy maxMembers members mode
@@ -221,11 +223,12 @@ audit --snapshot tests/compatibility/9183ded6/answers.json -o json:
   ".summary.findings": critical info
   ".unknown": namespaces pods
 plan --snapshot tests/compatibility/9183ded6/answers.json -o json:
-  ".": after before databases moves remaining schema
+  ".": after before cost databases moves remaining schema
   ".after": databases stops
   ".before": databases stops
   ".before.databases[]": domains name
-  ".moves[]": commands cordoned database from kind namespace partner pinned pod steps text to unknownVolumes until waits
+  ".cost": byPerson byQuorate copiedBytes possiblePrimaryChanges primaryChanges
+  ".moves[]": changesPrimary commands copiedBytes cordoned database from kind madeBy namespace partner pinned pod steps text to unknownVolumes until waits
   ".moves[].steps[]": commands kind text
 simulate tests/compatibility/9183ded6/short.yaml --compare quorate,kube-scheduler -o json:
   ".": atRisk claims compare databases decisionsHash defaults degraded fragile ignored leftOut lost neverStarted nodesUsed pending placed pods primaries profile quorumsLostByOneDomain refusedPolicies risk runs schema seed simulation strategy unknown unknownDatabases utilisation verdict warnings
@@ -261,12 +264,13 @@ what-if add simulations/etcd.yaml --count 9 --snapshot tests/compatibility/9183d
   ".nodes": add copiesLeft firstPending isSafe obstacle pending refusal stoppedBy unknown
   ".nodes.add[]": count like pool zone
 plan --snapshot tests/compatibility/53e1ed0b/rebuild.json -o json:
-  ".": after before databases moves remaining schema
+  ".": after before cost databases moves remaining schema
   ".after": databases stops
   ".after.databases[]": domains name
   ".before": databases stops
   ".before.databases[]": domains name
-  ".moves[]": commands cordoned database from kind namespace partner pinned pod steps text to unknownVolumes until waits
+  ".cost": byPerson byQuorate copiedBytes possiblePrimaryChanges primaryChanges
+  ".moves[]": changesPrimary commands copiedBytes cordoned database from kind madeBy namespace partner pinned pod steps text to unknownVolumes until waits
   ".moves[].steps[]": commands kind namespace pod text to
   ".remaining[]": because commands database domains remedy steps
   ".remaining[].steps[]": commands kind text
@@ -305,19 +309,20 @@ simulate tests/compatibility/c62d7c62/full-zone.yaml --why etcd-0-2 -o json:
   ".zones[]": feasible members nodes reasons zone
   ".zones[].reasons[]": nodes reason
 plan --snapshot tests/compatibility/c62d7c62/failover.json -o json:
-  ".": after before databases moves remaining schema unknown
+  ".": after before cost databases moves remaining schema unknown
   ".after": databases stops
   ".before": databases stops
+  ".cost": byPerson byQuorate copiedBytes possiblePrimaryChanges primaryChanges
 audit --snapshot tests/compatibility/c62d7c62/dump.json --accept tests/compatibility/c62d7c62/accept.txt -o json:
-  ".": accepted domains drains drainsLeftOut findings groups levels pairs pairsLeftOut primaries risk schema summary unknown unknownDatabases
+  ".": accepted domains drains drainsLeftOut findings groups levels pairs pairsLeftOut primaries retainedVolumes risk schema summary unknown unknownDatabases
   ".accepted[]": cause domains group impact kind reason remedy severity takesQuorum text title
   ".accepted[].remedy": commands field resource steps text
-  ".accepted[].remedy.steps[]": commands hints kind needsPerson text undo
+  ".accepted[].remedy.steps[]": commands hints kind manual needsPerson text undo
   ".findings[]": cause domains group impact kind remedy severity takesQuorum text title
   ".findings[].remedy": commands field resource steps text
   ".findings[].remedy.steps[]": commands kind text
   ".groups[]": basis canLose cluster countedAsLost dependsOn down levels lostByDeclared lostByPairs namespace outage part placed policy preset primary racks rule ruleIsGuess ruleReason serves size sizeSource unit unknown
-  ".groups[].basis": assumedCopies canAsk check engine facts guess isAnswered needs requirement
+  ".groups[].basis": assumedCopies canAsk check engine facts guess isAnswered needs otherRequirements requirement
   ".groups[].basis.facts[]": field origin text
   ".groups[].basis.requirement": name needed replicationFactor rule selector
   ".groups[].basis.requirement.selector": matchLabels
@@ -334,25 +339,26 @@ audit --snapshot tests/compatibility/c62d7c62/dump.json --accept tests/compatibi
   ".summary.findings": info medium
   ".unknown": namespaces pods
 what-if upgrade tests/compatibility/0d72ada3/obstacle.json --accept tests/compatibility/0d72ada3/accept.txt -o json:
-  ".": cordoned deletedPods interrupted nodes now obstacles orders ordersLimited outcome pendingPods rebooting replace replacement replacingPlatform schema steps unknown unknownBudgets unknownReturns wiped
+  ".": cordoned deadlines deletedPods deniedBy interrupted nodes now obstacles orders ordersLimited outcome pendingPods rebooting replace replaced replacement replacingPlatform schema steps unhealthy unknown unknownBudgets unknownReturns wiped
   ".now": down unknown unreadCharts
-  ".obstacles[]": accepted because database kind lossAccepted object order remedy
+  ".obstacles[]": accepted because database kind lossAccepted nodes object order remedy
   ".steps[]": blocked node notReady steps
   ".steps[].blocked[]": because blockedBy node
   ".steps[].steps[]": members otherPods pending replacedPrimaries
 what-if upgrade tests/compatibility/0d72ada3/replaced.json -o json:
-  ".": cordoned deletedPods interrupted nodes now obstacles orders ordersLimited outcome pendingPods rebooting replace replacement replacingPlatform schema steps unknown unknownBudgets unknownReturns wiped
+  ".": cordoned deadlines deletedPods deniedBy interrupted nodes now obstacles orders ordersLimited outcome pendingPods rebooting replace replaced replacement replacingPlatform schema steps unhealthy unknown unknownBudgets unknownReturns wiped
   ".now": down unknown unreadCharts
-  ".replacement": cordoned deletedPods interrupted nodes now obstacles orders ordersLimited outcome pendingPods rebooting replace replacement replacingPlatform steps unknown unknownBudgets unknownReturns wiped
+  ".replacement": cordoned deadlines deletedPods deniedBy interrupted nodes now obstacles orders ordersLimited outcome pendingPods rebooting replace replaced replacement replacingPlatform steps unhealthy unknown unknownBudgets unknownReturns wiped
+  ".replacement.deadlines[]": after forces platform stops
   ".replacement.now": down unknown unreadCharts
-  ".replacement.obstacles[]": accepted because database kind lossAccepted object order remedy
+  ".replacement.obstacles[]": accepted because database kind lossAccepted nodes object order remedy
   ".replacement.steps[]": blocked node notReady steps
   ".replacement.steps[].blocked[]": because blockedBy node
   ".replacement.steps[].steps[]": members otherPods pending replacedPrimaries
   ".steps[]": blocked node notReady steps
   ".steps[].steps[]": members otherPods pending replacedPrimaries
 what-if upgrade tests/compatibility/1ead4f7/dump.json -o json:
-  ".": cordoned deletedPods interrupted nodes now obstacles orders ordersLimited outcome pendingPods rebooting replace replacement replacingPlatform schema steps unknown unknownBudgets unknownReturns wiped
+  ".": cordoned deadlines deletedPods deniedBy interrupted nodes now obstacles orders ordersLimited outcome pendingPods rebooting replace replaced replacement replacingPlatform schema steps unhealthy unknown unknownBudgets unknownReturns wiped
   ".now": down unknown unreadCharts
   ".obstacles[]": accepted because database kind lossAccepted object order remedy
   ".steps[]": blocked node notReady steps
