@@ -238,18 +238,9 @@ fn configurations_open() {
 }
 
 #[test]
-fn the_oldest_timeline_plays() {
-    play_timelines([OLDEST.to_owned()]);
-}
-
-#[test]
 #[ignore = "needs an optimized build"]
-fn the_later_timelines_play() {
-    play_timelines(releases("inputs.tar.gz").filter(|release| release != OLDEST));
-}
-
-fn play_timelines(commits: impl IntoIterator<Item = String>) {
-    for release in commits {
+fn timelines_play() {
+    for release in releases("inputs.tar.gz") {
         let file = format!("tests/compatibility/{release}/dump.json");
         let folder =
             unpacked(&release, "inputs.tar.gz", "timeline").join("simulations/service-catalog");

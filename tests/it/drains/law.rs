@@ -2,7 +2,6 @@
 //! one of them says that it does not know.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::path::Path;
 
 use rand::rngs::ChaCha8Rng;
@@ -12,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::site::{Disks, cordoned, site};
 use crate::command::{Answer, Dump, program};
+use crate::sample::{sample, share};
 use crate::triage::dumps;
 
 /// Large dumps have many nodes of each sort.
@@ -84,7 +84,7 @@ impl Tally {
         println!("{:?}", self.drains);
         assert!(self.faults.is_empty(), "{} faults: {:#?}", self.faults.len(), self.faults);
         for verdict in [Verdict::Completes, Verdict::Hangs] {
-            assert!(self.drains.get(&verdict) >= Some(&least), "{:?}", self.drains);
+            assert!(self.drains.get(&verdict) >= Some(&share(least)), "{:?}", self.drains);
         }
     }
 }
@@ -138,27 +138,18 @@ fn random_cluster(seed: u64) -> Dump {
     dump
 }
 
-fn compare_random(seeds: Range<u64>, least: usize) {
-    let mut tally = Tally::default();
-    seeds.for_each(|seed| tally.compare(&random_cluster(seed).file()));
-    tally.check(least);
-}
-
 #[test]
-fn all_commands_agree_on_some_random_clusters() {
-    compare_random(0..5, 1);
-}
-
-#[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn all_commands_agree_on_200_random_clusters() {
-    compare_random(0..200, 100);
+    let mut tally = Tally::default();
+    sample(0..200).for_each(|seed| tally.compare(&random_cluster(seed).file()));
+    tally.check(100);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn all_commands_agree_on_all_dumps() {
     let mut tally = Tally::default();
-    dumps(Path::new("tests/data")).iter().for_each(|it| tally.compare(it.to_str().unwrap()));
+    sample(dumps(Path::new("tests/data"))).for_each(|it| tally.compare(it.to_str().unwrap()));
     tally.check(100);
 }

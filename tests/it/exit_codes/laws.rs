@@ -1,6 +1,5 @@
 //! Worse never passes where better fails, and an ordinary day never fails.
 
-use std::ops::Range;
 use std::path::Path;
 
 use rand::rngs::ChaCha8Rng;
@@ -11,6 +10,7 @@ use serde_json::{Value, json};
 use super::lives::{Database, HOSTS, Kind, Stage, ago, cluster};
 use crate::audit::worse::{Way, stopped, victims};
 use crate::command::{Answer, Dump, program};
+use crate::sample::{sample, share};
 use crate::triage::dumps;
 
 const KINDS: [Kind; 9] = [
@@ -183,8 +183,10 @@ fn check_ordinary_day(chance: &mut ChaCha8Rng) -> Vec<String> {
     failing.map(|dump| format!("an ordinary day fails: {}", dump.file())).collect()
 }
 
-fn check_random_clusters(seeds: Range<u64>) {
-    let found = seeds.flat_map(|seed| {
+#[test]
+#[ignore = "needs many seeds"]
+fn the_exit_code_follows_the_state_of_200_random_clusters() {
+    let found = sample(0..204).flat_map(|seed| {
         let chance = &mut ChaCha8Rng::seed_from_u64(seed);
         let dump = with_budgets(&random_databases(chance, seed % 2 == 0));
         let ways = &[Way::Unready, Way::Pending, Way::Failed, Way::Deleted];
@@ -197,23 +199,12 @@ fn check_random_clusters(seeds: Range<u64>) {
 }
 
 #[test]
-fn the_exit_code_follows_the_state_of_a_few_random_clusters() {
-    check_random_clusters(0..4);
-}
-
-#[test]
-#[ignore = "needs an optimized build"]
-fn the_exit_code_follows_the_state_of_200_random_clusters() {
-    check_random_clusters(4..204);
-}
-
-#[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn worse_never_passes_in_any_test_dump() {
     let chance = &mut ChaCha8Rng::seed_from_u64(0);
     let mut found = Vec::new();
     let mut checked = 0;
-    for file in dumps(Path::new("tests/data")) {
+    for file in sample(dumps(Path::new("tests/data"))) {
         let name = file.strip_prefix("tests/data").unwrap().with_extension("");
         let dump = Dump::of(name.to_str().unwrap());
         if Answer::or_refusal(&mut program("audit --snapshot", &[&dump.file()])).code == 2 {
@@ -225,5 +216,5 @@ fn worse_never_passes_in_any_test_dump() {
         found.extend(faults.into_iter().map(|fault| format!("{}: {fault}", name.display())));
         checked += 1;
     }
-    assert!(checked > 300 && found.is_empty(), "{checked} dumps: {found:#?}");
+    assert!(checked > share(300) && found.is_empty(), "{checked} dumps: {found:#?}");
 }

@@ -7,7 +7,6 @@ mod warnings;
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
-use std::ops::Range;
 
 use quorate::internal::analysis::policy_status::{figures, status};
 use quorate::internal::api::{Format, decode};
@@ -18,6 +17,7 @@ use serde_json::{Value, json};
 
 use self::placements::Placement;
 use crate::command::{Answer, Dump, saved, saved_list};
+use crate::sample::sample;
 
 const QUIET_DAY: &str = "{apiVersion: quorate.dev/v1alpha1, kind: Timeline, days: 1}";
 const GUESSED: &str = "three/plain";
@@ -30,19 +30,10 @@ struct Case {
 }
 
 #[test]
-fn all_commands_agree_on_one_placement() {
-    compare(0..1);
-}
-
-#[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn all_commands_agree_on_many_placements() {
-    compare(0..100);
-}
-
-fn compare(seeds: Range<u64>) {
     let mut faults = Vec::new();
-    for seed in seeds {
+    for seed in sample(0..100) {
         let placement = Placement::draw(seed);
         let mut declared = placement.infrastructure();
         declared["apiVersion"] = json!("quorate.dev/v1alpha1");

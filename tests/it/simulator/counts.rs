@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use crate::command::{Dump, saved};
 use crate::fix::reader::{list, text};
+use crate::sample::sample;
 use crate::triage::clusters::random;
 
 const RIVAL: &str = "{apiVersion: kubescheduler.config.k8s.io/v1, kind: KubeSchedulerConfiguration,
@@ -92,7 +93,7 @@ fn the_audit_confirms_each_count_in_small_clusters() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn the_audit_confirms_each_count_in_large_clusters() {
-    (10..200).for_each(|seed| check(seed, 60));
+    sample(10..200).for_each(|seed| check(seed, 60));
 }

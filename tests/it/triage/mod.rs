@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use serde_json::json;
 
 use crate::command::{Dump, check_json, run};
+use crate::sample::sample;
 
 const DOMAIN: &str = ".eu-west-1.compute.internal";
 
@@ -27,23 +28,25 @@ fn the_laws_hold_in_small_random_clusters() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn the_laws_hold_in_large_healthy_clusters() {
-    (10..200).step_by(2).for_each(|seed| laws::check(&clusters::random(seed, 500).file(), 2));
+    sample((10..200).step_by(2))
+        .for_each(|seed| laws::check(&clusters::random(seed, 500).file(), 2));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn the_laws_hold_in_large_clusters_with_an_outage() {
-    (11..200).step_by(2).for_each(|seed| laws::check(&clusters::random(seed, 500).file(), 2));
+    sample((11..200).step_by(2))
+        .for_each(|seed| laws::check(&clusters::random(seed, 500).file(), 2));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn the_laws_hold_in_all_dumps_of_the_tests() {
     let all = dumps(Path::new("tests/data"));
     assert!(all.len() > 200, "{}", all.len());
-    all.iter().for_each(|dump| laws::check(dump.to_str().unwrap(), 2));
+    sample(all).for_each(|dump| laws::check(dump.to_str().unwrap(), 2));
 }
 
 pub fn dumps(folder: &Path) -> Vec<PathBuf> {

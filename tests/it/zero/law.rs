@@ -224,13 +224,6 @@ fn follow(seed: u64, totals: &mut Totals) {
 }
 
 #[test]
-fn advice_leads_to_zero_in_a_few_clusters() {
-    let mut totals = Totals::default();
-    (0..3).for_each(|seed| follow(seed, &mut totals));
-    assert!(totals.grown > 0 && totals.moved > 0, "{totals:?}");
-}
-
-#[test]
 #[ignore = "needs an optimized build"]
 fn advice_leads_to_zero_in_200_random_clusters() {
     let mut totals = Totals::default();

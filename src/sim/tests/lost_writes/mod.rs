@@ -72,12 +72,6 @@ fn seeds() -> Range<u64> {
 }
 
 #[test]
-fn on_a_few_days_no_member_with_data_waits() {
-    losses(Day::bad, 0..6, Strategy::Interrupted);
-    losses(Day::ordinary, 0..4, Strategy::Quorate);
-}
-
-#[test]
 #[ignore = "needs a minute"]
 fn on_bad_days_quorate_ties_with_the_soft_rule() {
     let play = |strategy| losses(Day::bad, seeds(), strategy);

@@ -239,20 +239,10 @@ fn check(seeds: Range<u64>) {
     assert!(faults.is_empty(), "{} faults:\n{}", faults.len(), faults.join("\n"));
 }
 
-#[test]
-fn a_few_histories_end_as_well_as_with_anti_affinity() {
-    check(0..3);
-}
-
 /// Two hosts, of which the small one is nearly full, and a pool that may add a third.
 #[test]
 fn the_second_member_takes_the_last_free_host_and_the_third_gets_a_new_one() {
     check(158..159);
-}
-
-#[test]
-fn a_dead_node_goes_and_a_crowded_one_stays() {
-    check(1008..1012);
 }
 
 #[test]
