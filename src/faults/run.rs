@@ -83,14 +83,14 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "needs a minute"]
+    #[ignore = "needs an optimized build"]
     fn without_faults_every_promise_holds() {
         let scope = Scope { faults: FaultSet::NONE, ..Scope::default() };
         assert_eq!(check_holds(20, &scope), Injected::default());
     }
 
     #[test]
-    #[ignore = "needs a minute"]
+    #[ignore = "needs an optimized build"]
     fn without_holds_every_promise_is_kept() {
         let scope = Scope { faults: FaultSet::all(), without_holds: true, ..Scope::default() };
         assert_ne!(check_holds(8, &scope), Injected::default());

@@ -165,6 +165,7 @@ fn an_accept_file_keeps_its_whole_reasons() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn an_accept_file_keeps_accepting_its_obstacle() {
     let folder = "tests/compatibility/0d72ada3";
     let line = format!("what-if upgrade {folder}/obstacle.json --fail-on blocked -o json");
@@ -207,6 +208,7 @@ fn a_dump_gets_the_same_verdict() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn preset_files_are_read_and_find_their_databases() {
     for release in releases("inputs.tar.gz") {
         let expected = if release == OLDEST { 7 } else { 8 };

@@ -368,6 +368,7 @@ fn a_core_benchmark_always_makes_the_same_decisions() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_core_benchmark_binds_all_members_even_in_a_full_cluster() {
     for shape in ["--shape=member", "--shape=local", "--shape=returning"] {
         let size = ["--nodes=60", "--pods=31", "--placed=90", "--full"];

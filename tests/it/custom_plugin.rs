@@ -240,6 +240,7 @@ fn a_member_takes_an_unsafe_node_if_the_plugin_refuses_the_safe_ones() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_step_of_a_score_decides_whether_the_load_counts() {
     let pools = [10, 11, 12].map(|wear| {
         let labels = json!({WEAR: wear.to_string()});

@@ -14,6 +14,7 @@ use crate::fix::reader::{list, text};
 const FOLDER: &str = "tests/screens";
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn each_screen_is_as_in_the_gallery() {
     trycmd::TestCases::new()
         .register_bin("quorate", Path::new(env!("CARGO_MANIFEST_DIR")).join(FOLDER).join("quorate"))

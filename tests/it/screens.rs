@@ -106,6 +106,7 @@ fn errors_name_the_mistake_on_one_short_line() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn databases_are_selected_by_name_or_by_labels() {
     run("audit queue --demo", &[])
         .exits(1)

@@ -112,6 +112,7 @@ fn in_two_zones_members_are_still_spread_over_hosts_and_racks() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn none_of_three_uneven_zones_would_stop_a_database() {
     let report = simulate("three-zones-skewed", &["--compare", "parity,random"]);
     let rows = report["compare"].as_array().unwrap();

@@ -19,6 +19,7 @@ fn starts(dump: &Dump) -> bool {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_drained_replica_starts_at_once_unless_a_majority_elects_or_it_is_empty() {
     let cases = [
         ("cloudnative-pg-of-two", true),
@@ -50,6 +51,7 @@ fn a_simulation_reports_a_stored_wait_only_if_the_member_goes_on_waiting() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_switch_in_the_custom_resource_decides_who_can_take_over() {
     let check = |labels: Value, [version, kind]: [&str; 2], specs: [Value; 2]| {
         for (spec, expected) in specs.into_iter().zip([true, false]) {

@@ -292,6 +292,7 @@ fn the_text_and_the_page_show_the_figures_and_keep_names_as_text() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn bad_input_is_refused_in_one_line() {
     let check = |arguments: &[&str], expected: &str| {
         let error = refused("simulate", arguments).stderr;

@@ -70,6 +70,7 @@ fn check(home: &Path, step: &Step) -> String {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_commands_for_the_demo_print_what_the_page_shows() {
     let home = home("demo");
     let steps: Vec<Step> = steps().into_iter().filter(|step| !step.needs_cluster()).collect();

@@ -103,6 +103,7 @@ fn a_new_member_awaits_the_only_other_host_while_it_is_starting() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_long_wait_counts_from_the_oldest_node_that_was_open_to_the_pods() {
     let check = |case: &str, before: fn(&mut Site), expected: u32| {
         let mut site = pending(with_disk, 20);

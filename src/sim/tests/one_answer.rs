@@ -76,7 +76,7 @@ const CASES: &[Case] = &[
 ];
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn all_parts_agree_on_each_wait() {
     let mut wrong = Vec::new();
     for case @ (name, cause, _, minutes) in CASES {

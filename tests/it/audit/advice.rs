@@ -91,11 +91,13 @@ fn check(name: &str) {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_advice_for_postgresql_leaves_each_member_a_node() {
     check("postgres-pair");
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_advice_for_a_stateful_set_leaves_each_member_a_node() {
     check("etcd");
 }

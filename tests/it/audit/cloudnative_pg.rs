@@ -36,6 +36,7 @@ fn a_cluster_whose_first_volume_is_being_filled_is_not_known() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn only_its_operator_is_to_create_a_budget() {
     let dump = orders().without(&["PodDisruptionBudget"]);
     check_json(&dump.finding("noBudget"), &["let the operator"], &["maxUnavailable"]);

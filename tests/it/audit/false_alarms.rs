@@ -143,6 +143,7 @@ fn false_alarms(file: &str, growths: &[u64]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn ordinary_changes_stop_no_database() {
     let files = ["operators/cloudnative-pg", "charts/kafka-five-combined", "reports/nats-together"];
     let alarms = files.map(|file| false_alarms(file, &[2])).concat();

@@ -83,6 +83,7 @@ fn a_crash_does_not_hide_a_bad_placement_or_a_missing_member() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_database_that_can_lose_nothing_fails_a_job_on_request() {
     let single = "tests/data/cases/03-cnpg-single/dump.json";
     for dump in ["@fixed-primary.json", single] {

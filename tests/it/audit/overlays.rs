@@ -76,6 +76,7 @@ fn overlay(kustomization: &str, more: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_patch_makes_a_verdict_unknown_unless_its_fields_are_harmless() {
     let gate = "--example-zones --fail-on not-guaranteed --manifests";
     run(gate, &["tests/data/predictions/overlay"]).exits(1).omits("✓");

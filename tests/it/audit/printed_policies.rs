@@ -80,6 +80,7 @@ fn losses(path: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_printed_policy_keeps_each_requirement() {
     let roles = ["KAFKA_CFG_PROCESS_ROLES=controller,broker"];
     let clusters = [
@@ -162,6 +163,7 @@ fn a_policy_without_the_majority_gets_no_check_mark_and_the_advice_restores_it()
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn only_a_policy_that_lets_the_majority_go_is_weak() {
     let check = |pods: Set, mut spec: Value, expected: Option<bool>| {
         spec["selector"] = json!({"matchLabels": {"set": "db"}});

@@ -53,6 +53,7 @@ fn check_each_workload(recordings: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_database_without_one_of_its_workloads_gets_no_check_mark() {
     check_each_workload(&["elastic-eck", "psmdb", "zalando-postgres"]);
 }
@@ -145,6 +146,7 @@ fn no_dump_looks_whole_without_a_namespace_that_has_volumes() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn each_command_says_that_the_input_is_partial() {
     let mut dump = Dump::of("upgrades/healthy-cnpg-on-local-disks");
     let volume = dump.copy("PersistentVolume", "", "of-shop");

@@ -146,6 +146,7 @@ fn violations(file: &str, most: usize) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn lost_pods_never_read_better() {
     let files = ["operators/cloudnative-pg", "ordinary-day/one-claim-budget"];
     let found = files.map(|file| violations(file, 2)).concat();

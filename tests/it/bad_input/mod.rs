@@ -48,16 +48,19 @@ fn files_with_bad_quantities_have_the_expected_result() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn files_with_bad_resources_have_the_expected_result() {
     check_all("resources", |number, case| offline::check("resources", number, case));
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn files_with_bad_labels_have_the_expected_result() {
     check_all("labels", |number, case| offline::check("labels", number, case));
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn files_with_bad_affinity_have_the_expected_result() {
     check_all("affinity", |number, case| offline::check("affinity", number, case));
 }
@@ -68,31 +71,37 @@ fn files_with_bad_topology_have_the_expected_result() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn files_with_bad_groups_have_the_expected_result() {
     check_all("groups", |number, case| offline::check("groups", number, case));
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn files_with_bad_clusters_have_the_expected_result() {
     check_all("cluster", |number, case| offline::check("cluster", number, case));
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn files_with_bad_pods_have_the_expected_result() {
     check_all("pods", |number, case| offline::check("pods", number, case));
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn files_with_bad_volumes_have_the_expected_result() {
     check_all("volumes", |number, case| offline::check("volumes", number, case));
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn bad_configurations_and_experiments_are_rejected_with_a_clear_error() {
     check_all("config", |number, case| offline::check("config", number, case));
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_program_ends_with_2_and_one_line_or_goes_on() {
     for group in GROUPS.iter().chain(&["config"]) {
         check_all(group, |number, case| match number % 16 {

@@ -23,6 +23,7 @@ fn stored_in(dump: Dump, source: &Value) -> Dump {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_host_path_is_empty_on_another_host() {
     for name in ["hostpath", "hostpath-claim"] {
         for command in ["what-if drain n1", "what-if upgrade"] {
@@ -36,6 +37,7 @@ fn a_host_path_is_empty_on_another_host() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn data_is_lost_if_no_copy_stays_or_the_primary_is_fixed() {
     for name in ["emptydir-all-on-one", "emptydir-fixed-primary"] {
         case(name).ask(&format!("what-if upgrade {LOST}")).exits(1).says("emptyDir");

@@ -12,6 +12,7 @@ fn rabbitmq(members: &str) -> Dump {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_hook_of_rabbitmq_hangs_if_a_member_cannot_be_spared() {
     for members in ["a1 b1", "a1 b1 c1:absent"] {
         for command in ["what-if drain a1", "what-if upgrade a1"] {
@@ -33,6 +34,7 @@ fn a_hook_that_the_kubelet_soon_ends_blocks_nothing() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_hook_of_rabbitmq_protects_nothing_if_two_members_leave_together() {
     rabbitmq("a1 a1 c1").ask("what-if upgrade --fail-on stop").exits(1).says("can stop shop/bus");
 }

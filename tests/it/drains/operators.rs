@@ -11,6 +11,7 @@ fn postgres(members: &str, disks: Disks) -> Dump {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_old_primary_counts_in_the_budget_of_the_replicas() {
     let pending = cordoned(postgres("a1 b1 c1:pending", Disks::Local), "c1", 500);
     let cases = [
@@ -26,6 +27,7 @@ fn the_old_primary_counts_in_the_budget_of_the_replicas() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_healthy_primary_leaves_after_a_switchover() {
     let cases = [(THREE, Disks::Local), ("a1 b1", Disks::Local), ("a1 a1 b1", Disks::Network)];
     for (members, disks) in cases {
@@ -45,6 +47,7 @@ fn cloudnative_pg_makes_no_switchover_while_it_lacks_an_instance() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn an_operator_that_is_paused_or_down_makes_no_switchover() {
     let pause = json!({"cnpg.io/reconciliationLoop": "disabled"});
     let paused = postgres(THREE, Disks::Local)

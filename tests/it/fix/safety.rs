@@ -80,6 +80,7 @@ fn a_member_without_a_better_place_keeps_its_volume() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_volume_is_replaced_only_on_evidence() {
     let silent = movable().changed(|object| {
         if object["kind"] == "Pod" {

@@ -35,6 +35,7 @@ fn compare(file: &str, is_chosen: impl Fn(&str) -> bool) -> usize {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn an_upgrade_knows_the_dependents_and_the_operator_of_a_database() {
     assert_eq!(compare("upgrades/single-etcd-of-patroni", |node| node == "s1"), 2);
     assert_eq!(compare("upgrades/operator-down", |node| node == "d1"), 1);

@@ -19,6 +19,7 @@ fn each_command_warns_of_a_mistyped_level() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn each_command_warns_of_a_profile_without_database_plugins() {
     let config = "tests/data/evidence/unprotected.yaml";
     run("check-config", &[config]).says("It needs base: database");

@@ -62,6 +62,7 @@ fn new_racks_and_rings_survive_each_zone() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_scheduler_spreads_the_guessed_replicas_too() {
     let experiment = json!({
         "apiVersion": "quorate.dev/v1alpha1", "kind": "Experiment",

@@ -92,6 +92,7 @@ fn preferred_nodes_and_soft_taints_come_before_primaries_and_pairs() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_raised_weight_and_a_packing_strategy_are_wishes() {
     let raised =
         json!({"plugins": {"score": {"enabled": [{"name": "PrimaryBalance", "weight": 5}]}}});

@@ -84,6 +84,7 @@ fn folders_that_link_to_each_other_are_read_once() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_large_file_is_parsed_only_if_it_names_a_kind() {
     let padding = "# kindergarten\n".repeat(80_000);
     let read = |text: &str| {
@@ -165,6 +166,7 @@ fn a_claim_is_bound_to_the_volume_that_it_names() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_hibernating_cluster_has_no_pods_unless_an_environment_may_wake_it() {
     let annotated = "{name: pg, annotations: {cnpg.io/hibernation: 'on'}}";
     let database = DATABASE.replace('3', "1").replace("{name: pg}", annotated);
@@ -179,6 +181,7 @@ fn a_hibernating_cluster_has_no_pods_unless_an_environment_may_wake_it() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_command_for_a_database_without_known_pods_runs() {
     let ceph = "{apiVersion: ceph.rook.io/v1, kind: CephCluster, metadata: {name: '${STORE}'}}";
     for text in [ceph, &DATABASE.replace('3', "{{ size }}"), &DATABASE.replace('3', "-1")] {

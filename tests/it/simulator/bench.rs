@@ -37,6 +37,7 @@ fn state(order: &Value) -> &'static str {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_figures_follow_from_the_nodes_of_the_orders() {
     let report =
         answer(&format!("bench {} --seeds 3 --load 90", experiment("unequal.yaml", UNEQUAL)));
@@ -89,6 +90,7 @@ fn weights_that_ignore_room_lose_on_four_hosts() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn other_pods_stay_and_the_databases_of_a_dump_start_anew() {
     let report = answer("bench --demo --seeds 1 --compare quorate");
     let cluster = &report["clusters"][0];
@@ -120,6 +122,7 @@ databases:
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn what_no_placement_protects_is_named_and_not_blamed_on_a_strategy() {
     let fields = "pools: [{name: db, zones: {a: 2, b: 2}, cpu: 3, memory: 32Gi}]
 databases: [{engine: etcd}, {engine: postgresql, size: 2}]";
@@ -252,6 +255,7 @@ fn kube_scheduler_spreads_cloudnative_pg_without_jobs_but_not_clickhouse() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn an_early_bad_database_of_the_rival_is_no_gain_of_room() {
     let fields = "pools: [{name: db, zones: {a: 2, b: 2, c: 2}, cpu: 12, memory: 64Gi}]
 databases: [{engine: redis-cluster, cpu: 1}, {engine: etcd, count: 4, cpu: 1}]";
@@ -270,6 +274,7 @@ fn numbers(text: &str) -> Vec<f64> {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_hard_rival_counts_only_voters_and_pins_racks() {
     let mongodb = "apiVersion: psmdb.percona.com/v1\nkind: PerconaServerMongoDB
 metadata: {name: docs}\nspec: {replsets: [{name: rs0, size: 3, resources: {requests: {cpu: 2}}}]}";

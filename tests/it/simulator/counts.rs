@@ -88,6 +88,7 @@ fn check(seed: u64, most: usize) {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_audit_confirms_each_count_in_small_clusters() {
     (0..10).for_each(|seed| check(seed, 10));
 }

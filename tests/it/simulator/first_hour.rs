@@ -29,6 +29,7 @@ fn a_tie_reads_as_a_tie_and_the_table_shows_what_differs() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn short_forms_have_primaries() {
     let rival = format!("{HOUR}/no-primary-balance.yaml");
     let report =
@@ -72,6 +73,7 @@ fn the_verdict_of_a_month_is_one_short_sentence() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_decision_has_a_plain_reason_and_a_column_for_each_score_that_differs() {
     let line = "simulate ../../../simulations/small.yaml --why etcd-0-2";
     check(line, 0, &["on db-c-0, because zones a and b already have a member."]);

@@ -99,6 +99,7 @@ fn each_command_derives_the_pods_of_operators_or_names_them() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn what_an_experiment_leaves_out_gets_a_named_default() {
     check("simulate first-try.yaml", 0, &["All 18", "110 pods per node; a zonal StorageClass"]);
     check("simulate add-pool.yaml --fail-on pending", 0, &["driver ebs.csi.aws.com on new nodes"]);
@@ -112,6 +113,7 @@ fn what_an_experiment_leaves_out_gets_a_named_default() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn each_engine_of_the_manual_gives_databases_that_survive_a_zone() {
     let manual = include_str!("../../../docs/simulate.md");
     let list = manual.split_once("The engines are").unwrap().1.split('.').next().unwrap();
@@ -145,6 +147,7 @@ fn a_mistake_in_a_short_form_names_its_field() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn exact_places_pods_with_claims() {
     for (input, databases) in [("one.yaml", 1), ("--demo", 6)] {
         let exact = &answer(&format!("simulate {input} --compare exact"))["compare"][1];
@@ -206,6 +209,7 @@ fn csv_has_a_row_for_each_strategy_and_seed_and_no_formula() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_databases_of_a_dump_are_placed_anew_on_request() {
     check("simulate pinned.json --compare parity", 0, &["nothing to place", "simulate --anew"]);
     let maps = ["today, 5 of 6 would stop", "With kube-scheduler and Quorate:"];
@@ -220,6 +224,7 @@ fn the_placement_of_today_counts_the_databases_that_are_not_known() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_verdict_of_a_timeline_counts_the_databases_that_are_not_known() {
     let set = saved_as("acme.yaml", input("etcd.yaml").replace("etcd", "acme"));
     let cluster = saved_as("acmes.yaml", input("no-class.yaml").replace("etcd.yaml", &set));

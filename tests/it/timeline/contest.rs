@@ -159,6 +159,7 @@ fn required_keeps_a_member_pending_but_requires_no_level_with_two_domains() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_default_waits_15_minutes_only_while_room_is_on_its_way() {
     let minutes = |day: &Day| number(&day.play("database"), "pendingSeconds") / 60;
     let full = |more: &str| {

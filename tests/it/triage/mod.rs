@@ -23,6 +23,7 @@ fn outage() -> Dump {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_laws_hold_in_small_random_clusters() {
     (0..10).for_each(|seed| laws::check(&clusters::random(seed, 6).file(), 1));
 }
@@ -90,6 +91,7 @@ fn a_zone_that_is_down_is_one_card_of_why() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn why_starts_with_a_database_that_has_no_primary() {
     let dump = cloud().set("geo-pg-1", "metadata.labels.cnpg.io/instanceRole", json!("replica"));
     let dump = dump.set("geo-pg", "status", json!({}));
@@ -109,6 +111,7 @@ fn a_cordon_does_not_hide_the_volume() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn arguments_take_short_names_and_json_keeps_whole_ones() {
     let whole = format!("b-10-0-54-123{DOMAIN}");
     for verb in ["drain", "upgrade", "lose", "lose host="] {

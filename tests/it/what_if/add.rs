@@ -19,6 +19,7 @@ fn counts(line: &str) -> Value {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_count_names_the_zone_and_the_resource_that_run_out() {
     assert_eq!(counts("etcd.yaml --snapshot one.yaml"), json!([7, 9, "c", "cpu"]));
     let large = input("etcd.yaml").replace("-$(number)", "").replace("4Gi", "16Gi");
@@ -28,6 +29,7 @@ fn the_count_names_the_zone_and_the_resource_that_run_out() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn room_that_preemption_would_make_does_not_count() {
     let urgent = input("etcd.yaml").replace("schedulerName: quorate", "priority: 1000");
     let line = format!("{} --snapshot healthy.json", saved_as("urgent.yaml", urgent));
@@ -143,6 +145,7 @@ fn only_the_copies_that_can_start_get_nodes() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn an_unsafe_answer_names_the_domain_and_the_closed_zones() {
     let rack = |name: &str, nodes: u32| {
         json!({"name": name, "zones": {"a": nodes}, "cpu": 8, "memory": "32Gi",

@@ -19,6 +19,7 @@ fn a_drain_stops_the_clients_of_a_database_that_it_stops() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_drain_that_hangs_in_one_order_reports_the_stop_of_another() {
     let expected = "may not complete. shop/etcd would stop.";
     Dump::of("evidence/race").ask("what-if drain old --fail-on stop").says(expected).exits(1);

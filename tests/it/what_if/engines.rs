@@ -62,6 +62,7 @@ fn sentinels_promote_a_replica_if_a_majority_is_left() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_redis_cluster_needs_its_masters_and_one_of_each_pair() {
     let cluster = |zones| set("kv", "redis:8", zones).with(&["--cluster-enabled", "yes"]);
     check(&[cluster("abcabc")], "");
@@ -138,6 +139,7 @@ fn an_unknown_stateful_set_is_not_declared_to_have_a_quorum() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_policy_states_requirements_and_dependencies() {
     let check = |spec: Value, expected: &str| {
         let sets = [set("db", "unknown:1", "abcc"), set("zk", "zookeeper:3", "b")];

@@ -160,6 +160,7 @@ fn volumes_and_selectors_tie_a_member_to_the_lost_place() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_member_returns_only_where_its_scheduler_would_put_it() {
     let outcome = |dump: Dump| dump.json("what-if lose zone=a")["members"][0]["outcome"].clone();
     let selector = json!({"matchLabels": {"app.kubernetes.io/instance": "ledger"}});

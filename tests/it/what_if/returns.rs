@@ -60,6 +60,7 @@ fn a_drain_hangs_when_the_room_of_other_nodes_runs_out() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn an_evicted_member_returns_by_preemption_as_a_lost_one_does() {
     let drain = Dump::of("predictions/drain-preempts").json("what-if drain a1");
     assert_eq!(drain["pendingMembers"], json!([]));

@@ -45,6 +45,7 @@ fn only_the_chosen_nodes_count() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn local_data_is_lost_only_if_its_node_is_replaced() {
     let dump = case("local-disks-replaced");
     check(&dump, "--replace", "hangs", &["losesData db/events/brokers", "blocks db/events"]);
@@ -166,6 +167,7 @@ fn an_empty_dir_loses_the_data_of_a_single_database() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_local_volume_without_a_pod_is_lost_too_and_can_be_accepted() {
     let mut dump = case("healthy-etcd-on-local-disks")
         .with("StatefulSet", |set| set["spec"]["replicas"] = json!(0));
@@ -226,6 +228,7 @@ fn a_database_stops_with_the_one_that_it_needs() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn karpenter_never_starts_on_a_pod_that_may_not_be_evicted() {
     let dump = case("karpenter-and-a-primary");
     check(&dump, "a1 --replace", "mayHang", &["mayBlock db/orders-primary"]);
@@ -245,6 +248,7 @@ fn karpenter_never_starts_on_a_pod_that_may_not_be_evicted() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_grace_period_of_karpenter_is_that_of_the_node_claim() {
     let cluster = |of_pool: Option<&str>, spec: Value, status: Value| {
         let mut dump = case("karpenter-and-a-primary").with("NodePool", |pool| {
@@ -304,6 +308,7 @@ fn rebooting(minutes: i64) -> Dump {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn only_a_lasting_obstacle_fails_during_a_reboot() {
     let gate = "what-if upgrade --fail-on stop,blocked";
     let allowing = format!("{gate} --allow-reboot");

@@ -50,7 +50,7 @@ impl Profiles {
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn in_all_recorded_decisions() {
     let profiles = Profiles::new();
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/conformance");
@@ -78,7 +78,7 @@ fn in_all_recorded_decisions() {
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn in_random_clusters_with_databases() {
     let profiles = Profiles::new();
     let mut nodes = 0;

@@ -124,7 +124,7 @@ fn best(objects: &Objects, moves_max: usize) -> Vec<usize> {
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn no_other_moves_repair_more_or_are_fewer() {
     let mut worse = Vec::new();
     let mut compared = 0;

@@ -105,7 +105,7 @@ fn replay(seed: u64) -> usize {
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn each_member_goes_where_the_plan_says_and_no_database_stops() {
     let moves: usize = (0..200).map(replay).sum();
     assert!(moves > 100, "{moves}");

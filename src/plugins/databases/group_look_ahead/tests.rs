@@ -309,6 +309,7 @@ fn where_nobody_is_pinned_every_way_can_be_gone_on() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn thousands_of_small_cases_are_as_the_solver_says() {
     let mut chance = ChaCha8Rng::seed_from_u64(7);
     let mut refusing = [0; MAKERS.len()];

@@ -53,7 +53,7 @@ fn play(day: &Day) -> Vec<Verdict> {
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn no_bad_day_puts_a_volume_in_the_wrong_place() {
     let seeds = std::env::var("QUORATE_BAD_DAYS").unwrap_or_else(|_| "0..60".into());
     let (first, end) = seeds.split_once("..").unwrap();

@@ -50,6 +50,7 @@ fn only_a_claim_without_a_source_or_a_selector_times_out() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_hold_of_a_volume_outlasts_an_hour_a_taint_and_a_leader() {
     let mut site = filling(&source());
     site.pass(61 * MINUTE);

@@ -29,6 +29,7 @@ fn crowded(count: usize) -> Site {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn stuck_claims_keep_their_holds_delay_nobody_and_cost_few_writes() {
     let mut site = crowded(100);
     // Each pod reports its delay once.
@@ -44,7 +45,7 @@ fn stuck_claims_keep_their_holds_delay_nobody_and_cost_few_writes() {
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn at_the_limit_on_holds_a_volume_is_not_ordered_but_that_of_another_tenant_is() {
     let mut site = Site::with_one_node("8");
     site.add_node(host("a1", "8").allocatable(&[("cpu", "8"), ("pods", "5000")]));

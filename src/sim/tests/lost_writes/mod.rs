@@ -72,7 +72,7 @@ fn seeds() -> Range<u64> {
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn on_bad_days_quorate_ties_with_the_soft_rule() {
     let play = |strategy| losses(Day::bad, seeds(), strategy);
     let soft = play(Strategy::Soft);
@@ -83,7 +83,7 @@ fn on_bad_days_quorate_ties_with_the_soft_rule() {
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn on_ordinary_days_quorate_ties_with_the_soft_rule() {
     let play = |strategy| losses(Day::ordinary, seeds(), strategy);
     let soft = play(Strategy::Soft);

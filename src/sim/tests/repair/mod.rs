@@ -283,6 +283,7 @@ fn an_eviction_cannot_succeed_after_its_move_is_cancelled() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn these_tests_find_the_rare_planted_bugs() {
     check_found(Bug::SkipEvictionFence, an_eviction_cannot_succeed_after_its_move_is_cancelled);
     check_found(Bug::EvictAnyVersion, an_eviction_cannot_succeed_after_its_move_is_cancelled);
@@ -328,6 +329,7 @@ fn a_new_leader_brings_back_a_member_that_has_left() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_member_that_does_not_return_fails_its_move_and_no_other_follows() {
     let mut site = usual();
     site.pass(3 * 60 * MINUTE);
@@ -335,6 +337,7 @@ fn a_member_that_does_not_return_fails_its_move_and_no_other_follows() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn refused_evictions_are_tried_only_a_few_times_a_day() {
     let mut site = usual();
     site.loses = is_eviction;

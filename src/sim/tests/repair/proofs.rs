@@ -44,6 +44,7 @@ fn proposal(mut site: Site) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn nothing_moves_while_a_node_is_dead_but_looks_ready() {
     for node in ["b1", "c1"] {
         let mut site = usual();

@@ -246,13 +246,13 @@ fn the_second_member_takes_the_last_free_host_and_the_third_gets_a_new_one() {
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn many_histories_end_as_well_as_with_anti_affinity_and_cost_little_more() {
     check(0..200);
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs an optimized build"]
 fn many_histories_with_a_dead_node_or_a_crowded_start_cost_little_more() {
     check(TROUBLED..TROUBLED + 200);
 }
