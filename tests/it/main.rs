@@ -6,7 +6,7 @@
 //! test that all commands agree goes into `one_verdict`. The other modules have one topic each.
 //!
 //! Tests that need more than Rust, or much time, are marked as ignored, with what they need.
-//! `.ci/live` runs those that need Kubernetes, and `.ci/test` the others.
+//! That reason decides which script runs them: see `.ci/ignored.py`.
 
 // Tests fail by panicking, so the lints against panics do not apply.
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used)]

@@ -215,7 +215,7 @@ fn derived_pods_and_claims_equal_those_of_the_real_controller() {
         }
     };
 
-    // Only the build of the full suite exports this function.
+    // Only the optimized build exports this function.
     #[cfg(feature = "planted")]
     {
         let (pods, claims) = quorate::internal::testing::successors::successors(&before);

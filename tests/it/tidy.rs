@@ -61,19 +61,7 @@ const OUTSIDE: &[&str] = &[
 const EMPTY_WORDS: &[&str] = &["util", "utils", "helper", "helpers", "manager", "misc", "common"];
 
 /// Marks of unfinished work.
-const UNFINISHED: &[&str] = &["TODO", "FIXME", "XXX", "#[ignore", "todo!", "unimplemented!"];
-
-/// The only reasons to ignore a test. The gate runs the tests with the first one, and `.ci/test`
-/// all others.
-const IGNORED: &[&str] = &[
-    "#[ignore = \"needs Kubernetes\"]",
-    "#[ignore = \"needs the control plane\"]",
-    "#[ignore = \"needs an optimized build\"]",
-    "#[ignore = \"needs a minute\"]",
-    "#[ignore = \"needs Chromium\"]",
-    "#[ignore = \"needs QUORATE_TEST_DATA\"]",
-    "#[ignore = \"needs script from util-linux\"]",
-];
+const UNFINISHED: &[&str] = &["TODO", "FIXME", "XXX", "```ignore", "todo!", "unimplemented!"];
 
 struct Source {
     path: PathBuf,
@@ -190,7 +178,7 @@ fn files_have_a_description_and_a_meaningful_name() {
         for (index, line) in source.lines.iter().enumerate() {
             for mark in UNFINISHED.iter().filter(|mark| line.contains(*mark)) {
                 // This file contains the marks.
-                if !source.path.ends_with("tidy.rs") && !IGNORED.contains(&line.trim()) {
+                if !source.path.ends_with("tidy.rs") {
                     wrong.push(format!("{path}:{}: {mark}", index + 1));
                 }
             }
