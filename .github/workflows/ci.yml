@@ -21,6 +21,9 @@ jobs:
         with:
           cache-on-failure: true
       - run: .ci/run
+        env:
+          # The sandbox of the runner's Chromium does not start on Ubuntu 24.04.
+          QUORATE_TEST_BROWSER: /usr/bin/google-chrome
 
   advisories:
     runs-on: ubuntu-24.04

@@ -25,27 +25,12 @@ jobs:
           persist-credentials: false
       - run: rustup toolchain install && cargo test --no-fail-fast
 
-  parts:
-    runs-on: ubuntu-24.04
-    outputs:
-      names: ${{ steps.list.outputs.names }}
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          persist-credentials: false
-      # A runner has neither the public data nor cgroup v1.
-      - id: list
-        run: |
-          names=$(python3 .ci/parts.py all | jq -cRn '[inputs] - ["data", "drills"]')
-          echo "names=$names" >> "$GITHUB_OUTPUT"
-
   # Each part is a job, so that `gh run rerun --failed` repeats only those that have failed.
   full:
-    needs: parts
     strategy:
       fail-fast: false
       matrix:
-        part: ${{ fromJSON(needs.parts.outputs.names) }}
+        part: [offline, control-plane, upstream, databases]
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -68,15 +53,13 @@ jobs:
       - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
         with:
           cache-on-failure: true
-          save-if: ${{ matrix.part == 'storage' }}
+          save-if: ${{ matrix.part == 'control-plane' }}
       - run: .ci/test "$PART"
         env:
           PART: ${{ matrix.part }}
-          # The sandbox of the runner's Chromium does not start on Ubuntu 24.04.
-          QUORATE_TEST_BROWSER: /usr/bin/google-chrome
-      # This part compiles what most others need. The cache of a failed run may be incomplete, so it
+      # This part compiles what `upstream` needs too. The cache of a failed run may be incomplete, so it
       # gets another key.
-      - if: ${{ matrix.part == 'storage' && !cancelled() && steps.go-cache.outputs.cache-hit != 'true' }}
+      - if: ${{ matrix.part == 'control-plane' && !cancelled() && steps.go-cache.outputs.cache-hit != 'true' }}
         uses: actions/cache/save@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
         with:
           path: |

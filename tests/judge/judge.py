@@ -90,7 +90,7 @@ def main():
     parser.add_argument("--experiments", type=int, default=7, help="at most so many for each shape")
     parser.add_argument("--jobs", type=int, default=4, help="how many run at a time")
     parser.add_argument("--seed", type=int, default=0, help="chooses the placements")
-    parser.add_argument("--record", action="store_true", help="write the outcomes that `cargo test` replays")
+    parser.add_argument("--record", action="store_true", help="write the outcomes that the gate replays")
     options = parser.parse_args()
 
     shapes = [shape for name in options.engines for shape in importlib.import_module(f"engines.{name}").SHAPES]
