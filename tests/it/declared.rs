@@ -4,6 +4,7 @@
 use std::fs;
 use std::time::Duration;
 
+use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use crate::command::quorate;
@@ -66,12 +67,12 @@ fn wait_for_size(cluster: &Cluster, size: u32) {
     });
 }
 
-/// Checks that no request of the daemon was forbidden. The commands use the same user.
-fn assert_nothing_forbidden(plane: &ControlPlane) {
+/// Checks that no request of the daemon was forbidden. Commands use the same user, so only the
+/// requests since its start count.
+fn assert_nothing_forbidden(plane: &ControlPlane, started: Timestamp) {
     let mut refused = plane.audit();
     refused.retain(|entry| entry.user_agent.starts_with("quorate/") && entry.code == 403);
-    // Only commands list in pages of this size.
-    refused.retain(|entry| !entry.uri.ends_with("limit=1000"));
+    refused.retain(|entry| entry.received > started);
     assert!(refused.is_empty(), "{refused:#?}");
 }
 
@@ -86,6 +87,7 @@ fn the_audit_and_the_daemon_read_the_declared_size() {
 
     // With the default permissions, everything works, and the size is the number of pods.
     let port = free_port();
+    let started = Timestamp::now();
     let mut daemon = plane.start_quorate(&["run", &format!("--http-port={port}")]);
     let told = daemon.wait_for_line("clusters.postgresql.cnpg.io", SOON);
     assert!(told.contains("Not allowed to watch"), "{told}");
@@ -94,7 +96,7 @@ fn the_audit_and_the_daemon_read_the_declared_size() {
     cluster.wait_until_bound(NAMESPACE, "other", SOON);
     wait_for_size(&cluster, 2);
     assert!(daemon.end(Signal::Term).success());
-    assert_nothing_forbidden(&plane);
+    assert_nothing_forbidden(&plane, started);
     let (size, source, error) = audited(&plane, QUORATE);
     assert_eq!((size, source), (json!(2), json!("ordinals")));
     assert!(error.contains("clusters.postgresql.cnpg.io, so the result is incomplete"), "{error}");
@@ -102,6 +104,7 @@ fn the_audit_and_the_daemon_read_the_declared_size() {
     let role = quorate(&["presets", "rbac", "cloudnative-pg"]);
     cluster.apply(&String::from_utf8(role.stdout).unwrap());
     let recording = plane.file("declared.recording").display().to_string();
+    let started = Timestamp::now();
     let mut daemon = plane.start_quorate(&["run", "--http-port=0", "--record", &recording]);
     wait_for_size(&cluster, 3);
     let path = format!("{CLUSTERS}/pg");
@@ -111,7 +114,7 @@ fn the_audit_and_the_daemon_read_the_declared_size() {
         text.contains(r#"{"CustomResource":{"Delete":"#).then_some(())
     });
     assert!(daemon.end(Signal::Term).success());
-    assert_nothing_forbidden(&plane);
+    assert_nothing_forbidden(&plane, started);
     assert!(!fs::read_to_string(&recording).unwrap().contains("superuserSecret"));
     let replayed = quorate(&["replay", &recording]);
     assert!(replayed.status.success(), "{}", String::from_utf8_lossy(&replayed.stdout));
