@@ -22,13 +22,14 @@ fn what_if_lose_names_the_databases_that_stop() {
 #[test]
 #[ignore = "needs an optimized build"]
 fn members_of_one_rack_are_one_loss() {
-    // ledger-0 and ledger-3 are the rack r0 of the database.
+    // ledger-0 and ledger-3 are the rack r0 of the database. It is no etcd, whose majority the
+    // policy could not drop.
     let racks = || {
-        let mut dump = spread().set("ledger", "spec.replicas", json!(4));
+        let mut dump = spread().replace("etcd", "store").set("ledger", "spec.replicas", json!(4));
         dump.copy("Pod", "ledger-0", "ledger-3");
         let policy = json!({"apiVersion": "quorate.dev/v1alpha1", "kind": "PlacementPolicy",
             "metadata": {"name": "racks", "namespace": "shop"},
-            "spec": {"selector": {"matchLabels": {"app.kubernetes.io/name": "etcd"}},
+            "spec": {"selector": {"matchLabels": {"app.kubernetes.io/name": "store"}},
                 "keys": {"rack": "rack"}, "rule": "copies", "replicationFactor": 3, "needed": 2}});
         dump.0.push(policy);
         (0..4).fold(dump, |dump, member| {
