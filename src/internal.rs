@@ -188,7 +188,7 @@ pub mod steps {
 }
 
 pub mod testing {
-    pub use crate::testing::{NodeBuilder, node, pod, random_cluster};
+    pub use crate::testing::{NodeBuilder, node, one_in, pod, random_cluster};
 
     #[cfg(feature = "planted")]
     pub mod successors {

@@ -2,6 +2,7 @@
 
 mod builders;
 mod random_cluster;
+mod sample;
 pub(crate) mod storage;
 #[cfg(feature = "planted")]
 pub(crate) mod successors;
@@ -11,6 +12,7 @@ pub(crate) use builders::{namespace, selector};
 #[cfg(test)]
 pub(crate) use builders::{node_term, requirement};
 pub use random_cluster::random_cluster;
+pub use sample::one_in;
 
 /// A preset with one part for the pods with the label `app: db`. `fields` has the other fields of
 /// that part, in the flow style of YAML.

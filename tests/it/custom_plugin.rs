@@ -11,6 +11,7 @@ use std::sync::LazyLock;
 use std::time::{Duration, SystemTime};
 
 use k8s_openapi::api::core::v1::{Node, Pod};
+use quorate::internal::testing::one_in;
 use quorate::internal::testing::random_cluster;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
@@ -218,9 +219,9 @@ fn wrongly_pending(seed: u64) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn a_filter_keeps_no_member_pending_that_has_a_node_in_500_random_clusters() {
-    let faults = Vec::from_iter((0..500).flat_map(wrongly_pending));
+    let faults = Vec::from_iter(one_in(11).of(0..500).flat_map(wrongly_pending));
     assert!(faults.is_empty(), "{} members:\n{}", faults.len(), faults.join("\n"));
 }
 

@@ -103,7 +103,6 @@ mod random_drains;
 mod repair;
 mod repositories;
 mod rules;
-mod sample;
 #[cfg(feature = "kubernetes")]
 #[allow(dead_code, reason = "the program in tests/chaos needs more of it than the tests do")]
 #[path = "../chaos/scenarios/mod.rs"]

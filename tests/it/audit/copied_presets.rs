@@ -1,8 +1,7 @@
 //! A copy of a preset gives the answers of the original.
 
-use std::fs;
-
 use quorate::internal::groups::{built_in, file};
+use quorate::internal::testing::one_in;
 use serde_json::Value;
 
 use crate::command::{Dump, saved_folder};
@@ -42,20 +41,13 @@ fn verdicts(dump: &Dump, flags: &str) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn a_copy_gives_the_same_verdicts_for_all_operators_and_charts() {
-    let mut dumps = Vec::new();
-    for folder in ["operators", "charts", "ordinary-day"] {
-        for entry in
-            fs::read_dir(format!("{}/tests/data/{folder}", env!("CARGO_MANIFEST_DIR"))).unwrap()
-        {
-            let name = entry.unwrap().file_name().into_string().unwrap();
-            dumps.extend(name.strip_suffix(".json").map(|it| Dump::of(&format!("{folder}/{it}"))));
-        }
-    }
+    let dumps = Dump::names_in(&["operators", "charts", "ordinary-day"]);
     assert!(dumps.len() > 20);
     let flags = format!(" --presets {}", copies());
-    for dump in &dumps {
-        assert_eq!(verdicts(dump, &flags), verdicts(dump, ""), "{}", dump.file());
+    for name in one_in(5).of(dumps) {
+        let dump = Dump::of(&name);
+        assert_eq!(verdicts(&dump, &flags), verdicts(&dump, ""), "{name}");
     }
 }

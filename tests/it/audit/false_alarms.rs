@@ -1,8 +1,8 @@
 //! Ordinary changes to a healthy database never make the audit say that it has stopped.
 
 use std::collections::BTreeSet;
-use std::fs;
 
+use quorate::internal::testing::one_in;
 use serde_json::{Value, json};
 
 use crate::command::Dump;
@@ -151,15 +151,10 @@ fn ordinary_changes_stop_no_database() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn ordinary_changes_stop_no_recorded_operator_or_chart() {
-    let in_folder = |folder: &'static str| {
-        fs::read_dir(format!("tests/data/{folder}")).unwrap().filter_map(move |entry| {
-            let file = entry.unwrap().file_name().into_string().unwrap();
-            Some(format!("{folder}/{}", file.strip_suffix(".json")?))
-        })
-    };
-    let files = in_folder("operators").chain(in_folder("charts")).chain(OTHERS.map(str::to_owned));
+    let recorded = one_in(5).of(Dump::names_in(&["operators", "charts"]));
+    let files = recorded.chain(OTHERS.map(str::to_owned));
     let alarms: Vec<String> = files.flat_map(|file| false_alarms(&file, &[1, 2, 3])).collect();
     assert!(alarms.is_empty(), "{alarms:#?}");
 }

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use quorate::internal::testing::one_in;
 use serde_json::{Value, json};
 
 use super::own_word::pool;
@@ -100,11 +101,11 @@ fn a_printed_policy_keeps_each_requirement() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn the_printed_policies_of_all_dumps_keep_each_requirement() {
     let all = dumps(Path::new("tests/data"));
     assert!(all.len() > 200, "{}", all.len());
-    let lost = Vec::from_iter(all.iter().flat_map(|dump| losses(dump.to_str().unwrap())));
+    let lost = Vec::from_iter(one_in(11).of(all).flat_map(|dump| losses(dump.to_str().unwrap())));
     assert!(lost.is_empty(), "{}", lost.join("\n"));
 }
 

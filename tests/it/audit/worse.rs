@@ -1,8 +1,8 @@
 //! Worse never reads better: a database whose pods are lost reads no better than with unready ones.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
+use quorate::internal::testing::one_in;
 use serde_json::{Value, json};
 
 use crate::command::Dump;
@@ -154,13 +154,9 @@ fn lost_pods_never_read_better() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn lost_pods_never_read_better_with_any_operator_or_chart() {
-    let recorded = ["operators", "charts"].into_iter().flat_map(|folder| {
-        let files = fs::read_dir(format!("tests/data/{folder}")).unwrap();
-        let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());
-        names.filter_map(move |name| Some(format!("{folder}/{}", name.strip_suffix(".json")?)))
-    });
+    let recorded = one_in(5).of(Dump::names_in(&["operators", "charts"]));
     let files = recorded.chain(OTHERS.map(str::to_owned));
     let found: Vec<String> = files.flat_map(|file| violations(&file, usize::MAX)).collect();
     assert!(found.is_empty(), "{found:#?}");

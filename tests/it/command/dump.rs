@@ -65,6 +65,20 @@ impl Dump {
         self.0.last_mut().unwrap()
     }
 
+    /// The names for [`Self::of`] of the dumps in these folders. They are sorted, so that a sample
+    /// is the same on each machine.
+    pub fn names_in(folders: &[&str]) -> Vec<String> {
+        let mut names = Vec::new();
+        for folder in folders {
+            for file in fs::read_dir(format!("tests/data/{folder}")).unwrap() {
+                let file = file.unwrap().file_name().into_string().unwrap();
+                names.extend(file.strip_suffix(".json").map(|name| format!("{folder}/{name}")));
+            }
+        }
+        names.sort();
+        names
+    }
+
     pub fn remove(&mut self, kind: &str, name: &str) {
         let count = self.0.len();
         self.0.retain(|it| it["kind"] != kind || name_of(it) != name);

@@ -53,7 +53,7 @@ struct Totals {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn advice_stops_no_database_and_deletes_no_last_copy() {
     let number = |name| std::env::var(name).ok().map(|text| text.parse().unwrap());
     let first = number("QUORATE_HARM_FIRST").unwrap_or(0);
@@ -68,7 +68,7 @@ fn advice_stops_no_database_and_deletes_no_last_copy() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn advice_leaves_no_host_path_behind() {
     let totals = campaign_in(World::with_host_path, 0..CLUSTERS, |_| true);
     let totals = totals.unwrap_or_else(|harm| panic!("{harm}"));

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use quorate::internal::testing::one_in;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
@@ -11,7 +12,6 @@ use serde_json::{Value, json};
 
 use super::site::{Disks, cordoned, site};
 use crate::command::{Answer, Dump, program};
-use crate::sample::{sample, share};
 use crate::triage::dumps;
 
 /// Large dumps have many nodes of each sort.
@@ -84,7 +84,7 @@ impl Tally {
         println!("{:?}", self.drains);
         assert!(self.faults.is_empty(), "{} faults: {:#?}", self.faults.len(), self.faults);
         for verdict in [Verdict::Completes, Verdict::Hangs] {
-            assert!(self.drains.get(&verdict) >= Some(&share(least)), "{:?}", self.drains);
+            assert!(self.drains.get(&verdict) >= Some(&least), "{:?}", self.drains);
         }
     }
 }
@@ -141,15 +141,17 @@ fn random_cluster(seed: u64) -> Dump {
 #[test]
 #[ignore = "needs many seeds"]
 fn all_commands_agree_on_200_random_clusters() {
+    let sample = one_in(23);
     let mut tally = Tally::default();
-    sample(0..200).for_each(|seed| tally.compare(&random_cluster(seed).file()));
-    tally.check(100);
+    sample.of(0..200).for_each(|seed| tally.compare(&random_cluster(seed).file()));
+    tally.check(sample.share(100));
 }
 
 #[test]
 #[ignore = "needs many seeds"]
 fn all_commands_agree_on_all_dumps() {
+    let sample = one_in(23);
     let mut tally = Tally::default();
-    sample(dumps(Path::new("tests/data"))).for_each(|it| tally.compare(it.to_str().unwrap()));
-    tally.check(100);
+    sample.of(dumps(Path::new("tests/data"))).for_each(|it| tally.compare(it.to_str().unwrap()));
+    tally.check(sample.share(100));
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use quorate::internal::testing::one_in;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
@@ -10,7 +11,6 @@ use serde_json::{Value, json};
 use super::lives::{Database, HOSTS, Kind, Stage, ago, cluster};
 use crate::audit::worse::{Way, stopped, victims};
 use crate::command::{Answer, Dump, program};
-use crate::sample::{sample, share};
 use crate::triage::dumps;
 
 const KINDS: [Kind; 9] = [
@@ -186,7 +186,7 @@ fn check_ordinary_day(chance: &mut ChaCha8Rng) -> Vec<String> {
 #[test]
 #[ignore = "needs many seeds"]
 fn the_exit_code_follows_the_state_of_200_random_clusters() {
-    let found = sample(0..204).flat_map(|seed| {
+    let found = one_in(23).of(0..204).flat_map(|seed| {
         let chance = &mut ChaCha8Rng::seed_from_u64(seed);
         let dump = with_budgets(&random_databases(chance, seed % 2 == 0));
         let ways = &[Way::Unready, Way::Pending, Way::Failed, Way::Deleted];
@@ -204,7 +204,8 @@ fn worse_never_passes_in_any_test_dump() {
     let chance = &mut ChaCha8Rng::seed_from_u64(0);
     let mut found = Vec::new();
     let mut checked = 0;
-    for file in sample(dumps(Path::new("tests/data"))) {
+    let sample = one_in(23);
+    for file in sample.of(dumps(Path::new("tests/data"))) {
         let name = file.strip_prefix("tests/data").unwrap().with_extension("");
         let dump = Dump::of(name.to_str().unwrap());
         if Answer::or_refusal(&mut program("audit --snapshot", &[&dump.file()])).code == 2 {
@@ -216,5 +217,5 @@ fn worse_never_passes_in_any_test_dump() {
         found.extend(faults.into_iter().map(|fault| format!("{}: {fault}", name.display())));
         checked += 1;
     }
-    assert!(checked > share(300) && found.is_empty(), "{checked} dumps: {found:#?}");
+    assert!(checked > sample.share(300) && found.is_empty(), "{checked} dumps: {found:#?}");
 }

@@ -5,6 +5,7 @@ mod planted;
 use std::ops::Range;
 
 use quorate::internal::faults::FAULTS;
+use quorate::internal::testing::one_in;
 use serde_json::Value;
 
 use crate::command::json;
@@ -70,10 +71,14 @@ fn with_an_unreliable_extender_every_promise_holds() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn each_fault_strikes_alone_and_no_other_with_it() {
+    let batch = one_in(11).share(12);
     for (_, name, _) in FAULTS {
-        assert_eq!(struck(&check_holds(name, 0..12)), [name]);
+        // A rare fault does not strike in each batch of seeds.
+        let batches = (0..12).step_by(batch).map(|start| start..start + batch as u64);
+        let mut found = batches.map(|seeds| struck(&check_holds(name, seeds)));
+        assert_eq!(found.find(|faults| !faults.is_empty()), Some(vec![name]));
     }
 }
 

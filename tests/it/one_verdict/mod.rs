@@ -13,11 +13,11 @@ use quorate::internal::api::{Format, decode};
 use quorate::internal::groups::built_in_catalogue;
 use quorate::internal::placement::{FailureDomains, Topology};
 use quorate::internal::snapshot::Snapshot;
+use quorate::internal::testing::one_in;
 use serde_json::{Value, json};
 
 use self::placements::Placement;
 use crate::command::{Answer, Dump, saved, saved_list};
-use crate::sample::sample;
 
 const QUIET_DAY: &str = "{apiVersion: quorate.dev/v1alpha1, kind: Timeline, days: 1}";
 const GUESSED: &str = "three/plain";
@@ -33,7 +33,7 @@ struct Case {
 #[ignore = "needs many seeds"]
 fn all_commands_agree_on_many_placements() {
     let mut faults = Vec::new();
-    for seed in sample(0..100) {
+    for seed in one_in(11).of(0..100) {
         let placement = Placement::draw(seed);
         let mut declared = placement.infrastructure();
         declared["apiVersion"] = json!("quorate.dev/v1alpha1");

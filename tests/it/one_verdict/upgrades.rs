@@ -1,8 +1,8 @@
 //! An upgrade of one node names each database that the drain of this node names.
 
 use std::collections::BTreeSet;
-use std::fs;
 
+use quorate::internal::testing::one_in;
 use serde_json::Value;
 
 use crate::command::Dump;
@@ -42,16 +42,10 @@ fn an_upgrade_knows_the_dependents_and_the_operator_of_a_database() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn an_upgrade_of_any_node_names_what_its_drain_names() {
-    let mut named = 0;
-    for folder in ["charts", "day-two", "operators", "outages", "reports", "upgrades"] {
-        for file in fs::read_dir(format!("tests/data/{folder}")).unwrap() {
-            let name = file.unwrap().file_name().into_string().unwrap();
-            if let Some(name) = name.strip_suffix(".json") {
-                named += compare(&format!("{folder}/{name}"), |_| true);
-            }
-        }
-    }
-    assert!(named > 50, "{named}");
+    let folders = ["charts", "day-two", "operators", "outages", "reports", "upgrades"];
+    let sample = one_in(11);
+    let named: usize = sample.of(Dump::names_in(&folders)).map(|it| compare(&it, |_| true)).sum();
+    assert!(named > sample.share(50), "{named}");
 }

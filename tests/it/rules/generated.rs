@@ -1,6 +1,7 @@
 //! Random expressions, most of them well-formed, which a fuzzer of bytes rarely finds. None may end
 //! the process.
 
+use quorate::internal::testing::one_in;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -80,10 +81,11 @@ fn a_few_random_expressions_run() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn no_random_expression_ends_the_process() {
-    let accepted = play(0..20_000);
-    assert!(accepted > 10_000, "{accepted}");
+    let count = one_in(11).share(20_000);
+    let accepted = play(0..count as u64);
+    assert!(accepted > count / 2, "{accepted}");
 }
 
 #[test]

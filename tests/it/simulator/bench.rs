@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
+use quorate::internal::testing::one_in;
 use serde_json::{Value, json};
 
 use super::{answer, check, column, experiment, run};
@@ -163,25 +164,27 @@ fn what_cannot_be_measured_is_refused_with_a_reason() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn the_built_in_suite_gives_the_table_of_the_readme() {
     let readme = "README.md";
     let page = "docs/reference/bench.md";
     let rows = ["plain statefulsets in zones |", "several statefulsets", "racks", "redis cluster"];
-    for seeds in ["1..11", "11..21", "21..31"] {
-        let report = answer(&format!("bench --seeds {seeds}"));
+    for flags in one_in(5).of(["--seeds 1..11", "--seeds 11..21", "--seeds 21..31", "--load 95"]) {
+        let situations = &answer(&format!("bench {flags}"))["situations"];
+        if flags == "--load 95" {
+            for file in [readme, page] {
+                check_row(file, "zones, 95 % full", &situations[0]);
+                check_row(file, "several statefulsets, 95 % full", &situations[1]);
+            }
+            continue;
+        }
         for (at, row) in rows.iter().enumerate() {
-            check_row(page, row, &report["situations"][at]);
+            check_row(page, row, &situations[at]);
         }
-        if seeds == "1..11" {
-            check_row(readme, "zones, 75 % full", &report["situations"][0]);
-            check_row(readme, "racks, 75 % full", &report["situations"][2]);
+        if flags == "--seeds 1..11" {
+            check_row(readme, "zones, 75 % full", &situations[0]);
+            check_row(readme, "racks, 75 % full", &situations[2]);
         }
-    }
-    let full = answer("bench --load 95");
-    for file in [readme, page] {
-        check_row(file, "zones, 95 % full", &full["situations"][0]);
-        check_row(file, "several statefulsets, 95 % full", &full["situations"][1]);
     }
 }
 

@@ -2,11 +2,11 @@
 
 use std::cmp::Ordering;
 
+use quorate::internal::testing::one_in;
 use serde_json::{Value, json};
 
 use crate::command::{Dump, saved};
 use crate::fix::reader::{list, text};
-use crate::sample::sample;
 use crate::triage::clusters::random;
 
 const RIVAL: &str = "{apiVersion: kubescheduler.config.k8s.io/v1, kind: KubeSchedulerConfiguration,
@@ -96,5 +96,5 @@ fn the_audit_confirms_each_count_in_small_clusters() {
 #[test]
 #[ignore = "needs many seeds"]
 fn the_audit_confirms_each_count_in_large_clusters() {
-    sample(10..200).for_each(|seed| check(seed, 60));
+    one_in(11).of(10..200).for_each(|seed| check(seed, 60));
 }

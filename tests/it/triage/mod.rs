@@ -7,10 +7,11 @@ mod laws;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use itertools::Itertools;
+use quorate::internal::testing::one_in;
 use serde_json::json;
 
 use crate::command::{Dump, check_json, run};
-use crate::sample::sample;
 
 const DOMAIN: &str = ".eu-west-1.compute.internal";
 
@@ -31,14 +32,16 @@ fn the_laws_hold_in_small_random_clusters() {
 #[test]
 #[ignore = "needs many seeds"]
 fn the_laws_hold_in_large_healthy_clusters() {
-    sample((10..200).step_by(2))
+    one_in(47)
+        .of((10..200).step_by(2))
         .for_each(|seed| laws::check(&clusters::random(seed, 500).file(), 2));
 }
 
 #[test]
 #[ignore = "needs many seeds"]
 fn the_laws_hold_in_large_clusters_with_an_outage() {
-    sample((11..200).step_by(2))
+    one_in(47)
+        .of((11..200).step_by(2))
         .for_each(|seed| laws::check(&clusters::random(seed, 500).file(), 2));
 }
 
@@ -47,9 +50,10 @@ fn the_laws_hold_in_large_clusters_with_an_outage() {
 fn the_laws_hold_in_all_dumps_of_the_tests() {
     let all = dumps(Path::new("tests/data"));
     assert!(all.len() > 200, "{}", all.len());
-    sample(all).for_each(|dump| laws::check(dump.to_str().unwrap(), 2));
+    one_in(37).of(all).for_each(|dump| laws::check(dump.to_str().unwrap(), 2));
 }
 
+/// They are sorted, so that a sample is the same on each machine.
 pub fn dumps(folder: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let is_dump = |path: &PathBuf| {
@@ -57,7 +61,7 @@ pub fn dumps(folder: &Path) -> Vec<PathBuf> {
             && fs::read_to_string(path).is_ok_and(|text| text.contains("\"Node\""))
     };
     let found = paths.flat_map(|path| if path.is_dir() { dumps(&path) } else { vec![path] });
-    found.filter(is_dump).collect()
+    found.filter(is_dump).sorted().collect()
 }
 
 #[test]

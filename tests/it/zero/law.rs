@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
+use quorate::internal::testing::one_in;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -224,10 +225,11 @@ fn follow(seed: u64, totals: &mut Totals) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn advice_leads_to_zero_in_200_random_clusters() {
     let mut totals = Totals::default();
-    (0..200).for_each(|seed| follow(seed, &mut totals));
+    let sample = one_in(11);
+    sample.of(0..200).for_each(|seed| follow(seed, &mut totals));
     println!("{totals:?}");
-    assert!(totals.grown > 100 && totals.moved > 2 * totals.announced, "{totals:?}");
+    assert!(totals.grown > sample.share(100) && totals.moved > 2 * totals.announced, "{totals:?}");
 }

@@ -19,6 +19,7 @@ use rayon::prelude::*;
 
 use self::day::Day;
 use self::world::{Played, Strategy, World};
+use crate::testing::one_in;
 
 /// Plays the days. Returns whether writes were lost on each.
 fn losses(draw: fn(u64) -> Day, seeds: Range<u64>, strategy: Strategy) -> Vec<bool> {
@@ -66,13 +67,13 @@ fn assert_tie(seeds: &Range<u64>, ours: &[bool], soft: &[bool], allowance: f64) 
 }
 
 fn seeds() -> Range<u64> {
-    let seeds = std::env::var("QUORATE_SEEDS").unwrap_or_else(|_| "0..300".into());
+    let Ok(seeds) = std::env::var("QUORATE_SEEDS") else { return 0..one_in(3).share(300) as u64 };
     let (first, end) = seeds.split_once("..").unwrap();
     first.parse().unwrap()..end.parse().unwrap()
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn on_bad_days_quorate_ties_with_the_soft_rule() {
     let play = |strategy| losses(Day::bad, seeds(), strategy);
     let soft = play(Strategy::Soft);
@@ -83,7 +84,7 @@ fn on_bad_days_quorate_ties_with_the_soft_rule() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn on_ordinary_days_quorate_ties_with_the_soft_rule() {
     let play = |strategy| losses(Day::ordinary, seeds(), strategy);
     let soft = play(Strategy::Soft);

@@ -8,6 +8,7 @@ mod cluster;
 mod judge;
 mod objects;
 
+use quorate::internal::testing::one_in;
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
@@ -135,19 +136,12 @@ fn regrets(played: &[(Cluster, [i64; 3])]) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
-fn a_few_random_clusters_have_no_regret() {
-    let played = play(16);
-    assert_eq!(regrets(&played), [""; 0]);
+#[ignore = "needs many seeds"]
+fn no_value_of_a_property_has_a_regret() {
+    let usual = one_in(37).share(2_000) as u64;
+    let played = play(std::env::var("QUORATE_REGRETS").map_or(usual, |it| it.parse().unwrap()));
     let [ours, stock] = [0, 1].map(|at| played.iter().map(|(_, bad)| bad[at]).sum::<i64>());
     assert!(ours < stock, "{ours} {stock}");
-}
-
-#[test]
-#[ignore = "needs an optimized build"]
-fn no_value_of_a_property_has_a_regret() {
-    let played =
-        play(std::env::var("QUORATE_REGRETS").map_or(2_000, |count| count.parse().unwrap()));
     let found = regrets(&played);
     played.into_par_iter().filter(|(cluster, _)| cluster.load() < 60).for_each(|(cluster, bad)| {
         if let Some(rival) = [1, 2].into_iter().find(|rival| bad[*rival] < bad[0]) {

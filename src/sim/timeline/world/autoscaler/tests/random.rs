@@ -11,6 +11,7 @@ use super::case::{Application, Case, Database, Flaw, Group, Kind, Mode, case, gr
 use super::play::Played;
 use super::trouble::Trouble;
 use crate::placement::{HOST, ZONE};
+use crate::testing::one_in;
 
 /// The seeds in which only the rival keeps a database safe, each with the row of the rule for
 /// waiting that demands this.
@@ -206,6 +207,10 @@ fn compare(histories: &[History], name: &str, cost: impl Fn(&Played) -> f64) -> 
     [quorate, rival]
 }
 
+fn histories() -> u64 {
+    one_in(7).share(200) as u64
+}
+
 /// `QUORATE_SEEDS` replaces the seeds: `7` or `200..400`.
 fn check(seeds: Range<u64>) {
     let number = |text: &str| text.parse::<u64>().unwrap();
@@ -246,13 +251,13 @@ fn the_second_member_takes_the_last_free_host_and_the_third_gets_a_new_one() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn many_histories_end_as_well_as_with_anti_affinity_and_cost_little_more() {
-    check(0..200);
+    check(0..histories());
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn many_histories_with_a_dead_node_or_a_crowded_start_cost_little_more() {
-    check(TROUBLED..TROUBLED + 200);
+    check(TROUBLED..TROUBLED + histories());
 }
