@@ -85,8 +85,11 @@ pub(crate) struct IdleCheck {
 
 impl CheckCounts {
     pub(super) fn count(&mut self, check: &'static str) {
-        debug_assert!(CHECKS.iter().any(|(name, ..)| *name == check), "{check} is not listed");
-        *self.0.entry(check).or_default() += 1;
+        let first_use = || {
+            assert!(CHECKS.iter().any(|(name, ..)| *name == check), "{check} is not listed");
+            0
+        };
+        *self.0.entry(check).or_insert_with(first_use) += 1;
     }
 
     pub(super) fn count_if(&mut self, check: &'static str, is_met: bool) {

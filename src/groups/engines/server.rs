@@ -150,7 +150,8 @@ impl Process {
     /// Returns the container's first argument or variable that has one of these names. Arguments
     /// come before variables, and the order of `names` does not matter.
     pub(crate) fn setting(&self, names: &[&str]) -> Option<Setting<'_>> {
-        if cfg!(any(test, debug_assertions)) {
+        // Only the builds for tests pay for this check.
+        if cfg!(any(test, feature = "planted")) {
             assert!(names.iter().all(|name| settings::is_kept(name)), "{names:?}");
         }
         let found = self.settings.iter().find(|(name, _)| names.contains(&&**name));
