@@ -330,6 +330,7 @@ mod tests {
     fn a_search_or_a_script_plants_each_bug() {
         let tests = [
             include_str!("../tests/it/faults/planted.rs"),
+            include_str!("process/tests.rs"),
             include_str!("scheduler/tests/planted.rs"),
             include_str!("scheduler/tests/preemption.rs"),
             include_str!("sim/tests/repair/proofs.rs"),

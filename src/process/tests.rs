@@ -6,6 +6,7 @@ use super::*;
 use crate::api::{self, Kind};
 use crate::config::{SchedulerConfiguration, resolve};
 use crate::lease::{LeaseEpoch, Term};
+use crate::planted::{Bug, check_found};
 use crate::plugins::registry;
 use crate::process::feed::Told;
 use crate::scheduler::{Effect, Event, Op, RepairSettings, Reply, Scheduler};
@@ -106,6 +107,11 @@ fn nothing_is_decided_while_nodes_may_not_be_as_they_are_known() {
     assert_eq!(daemon.turn().0.len(), 0, "nodes were last heard of 99 s ago");
     daemon.deliver(Kind::Node, Vec::new(), false);
     assert_eq!(daemon.turn().0.len(), 1);
+}
+
+#[test]
+fn a_leader_that_decides_before_it_has_caught_up_is_noticed() {
+    check_found(Bug::LeadAtOnce, a_leader_decides_once_it_has_caught_up_with_the_one_before);
 }
 
 #[test]
