@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use flate2::read::GzDecoder;
 use itertools::Itertools;
 use quorate::internal::groups::Preset;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{fields, json, may_be_gone, path, read, releases};
 use crate::command::run;
@@ -22,11 +22,12 @@ fn unpacked(release: &str, archive: &str, folder: &str) -> PathBuf {
     folder
 }
 
-/// All that `old` has is in `new`, with the same value.
+/// All that `old` has is in `new`, with the same value. An empty object may be left out.
 pub fn is_within(old: &Value, new: &Value) -> bool {
     match (old, new) {
         (Value::Object(old), Value::Object(new)) => {
-            old.iter().all(|(name, old)| new.get(name).is_some_and(|new| is_within(old, new)))
+            let empty = json!({});
+            old.iter().all(|(name, old)| is_within(old, new.get(name).unwrap_or(&empty)))
         }
         (Value::Array(old), Value::Array(new)) => {
             old.iter().all(|old| new.iter().any(|new| is_within(old, new)))
