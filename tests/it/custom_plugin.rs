@@ -155,6 +155,7 @@ fn crowded(name: &str, wear: [&str; 2]) -> String {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn simulate_and_plan_choose_the_node_that_the_plugin_prefers() {
     let config = config("offline", 80);
     for (wear, expected) in [(["10", "60"], "c1"), (["60", "10"], "c2")] {

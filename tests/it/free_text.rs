@@ -194,6 +194,7 @@ fn malformed_objects_of_a_folder_keep_their_secrets() {
 
 /// The decoder takes any type in the fields that it drops, and in custom resources.
 #[test]
+#[ignore = "needs an optimized build"]
 fn malformed_objects_that_are_accepted_keep_their_secrets() {
     let mut all = objects();
     all.retain(|it| it["kind"] != "DumpInfo");

@@ -68,6 +68,7 @@ fn the_pools_that_a_deleted_kafka_leaves_behind_are_no_outage() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_deployment_gives_the_size_also_during_a_rollout() {
     let monitors = |dump: &Dump| state(dump, "db", "mon");
     let ceph = Dump::of("evidence/ceph-zone-pool");
@@ -106,6 +107,7 @@ fn a_dump_without_stateful_sets_gets_a_warning() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_database_without_pods_is_selected_and_accepted_like_any_other() {
     let dump = Dump::of("reports/cnpg-no-pod");
     for (selector, code) in

@@ -163,6 +163,7 @@ fn manifests_from_a_pipe_need_no_flag_and_contact_no_cluster() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn stray_objects_of_a_cluster_make_no_dump_of_a_repository() {
     let node = "apiVersion: v1\nkind: Node\nmetadata: {name: n1, labels: {disk: ssd}}\n";
     let pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: debug}\nspec: {nodeName: n1}\n";

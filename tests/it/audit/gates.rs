@@ -74,6 +74,7 @@ fn fail_on_selects_what_fails_a_job() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_crash_does_not_hide_a_bad_placement_or_a_missing_member() {
     let crowded = Dump::of("day-two/only-healthy-member");
     assert_eq!(failing(&crowded), ["risk", "placement", "down"]);

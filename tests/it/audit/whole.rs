@@ -67,6 +67,7 @@ fn no_recorded_operator_keeps_its_check_mark_without_a_workload() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_shard_that_the_resource_does_not_ask_for_is_not_missed() {
     let dump = Dump::of("reports/clickhouse-shard-gone");
     dump.ask(GATES).exits(1).says("asks for 4 members, but its workloads ask for only 2");

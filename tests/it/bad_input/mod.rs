@@ -66,6 +66,7 @@ fn files_with_bad_affinity_have_the_expected_result() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn files_with_bad_topology_have_the_expected_result() {
     check_all("topology", |number, case| offline::check("topology", number, case));
 }

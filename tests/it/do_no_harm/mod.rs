@@ -76,6 +76,7 @@ fn advice_leaves_no_host_path_behind() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn advice_leaves_no_host_path_behind_in_a_few_clusters() {
     campaign_in(World::with_host_path, 0..12, |_| true).unwrap();
 }

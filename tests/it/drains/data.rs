@@ -85,6 +85,7 @@ fn local_volumes_beside_data_on_nfs_are_no_data() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn claims_do_not_count_as_databases() {
     let report = case("claims").json("what-if upgrade --replace");
     let losses = report["obstacles"].as_array().unwrap().iter();

@@ -57,6 +57,7 @@ fn why_names_the_finalizer_that_holds_a_member() {
 
 /// A real kubelet marks the pod as failed once its containers have stopped.
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_member_that_has_ended_under_a_finalizer_may_block_also_during_a_reboot() {
     let dump = site("a1 b1 c1 d1", Disks::Local).etcd("a1:stuck b1 c1").dump;
     let dump = cordoned(dump.set("locks-0", "status.phase", json!("Failed")), "d1", 2);

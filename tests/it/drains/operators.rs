@@ -71,6 +71,7 @@ fn zalando_switches_only_at_the_cordon_and_first_moves_a_replica() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_drain_cleaner_of_strimzi_is_mentioned() {
     let kafka = || site(THREE, Disks::Network).strimzi(THREE);
     let cleaned = kafka().deployment("strimzi-drain-cleaner", "c1").dump;

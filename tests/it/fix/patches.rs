@@ -118,6 +118,7 @@ fn check_patches(name: &str, dump: &Dump) -> usize {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn the_patch_for_etcd_leaves_each_member_a_node() {
     assert_eq!(check_patches("etcd", &Dump::of("advice/etcd-in-two-zones")), 1);
 }

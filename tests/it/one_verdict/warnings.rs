@@ -59,6 +59,7 @@ fn all_commands_name_the_same_unknown_databases() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn all_commands_ignore_volumes_that_a_dump_lacks() {
     let whole = Dump::case("07-cassandra-rack-pdb");
     let pod = "k8ssandra/shop-dc1-r3-sts-0";

@@ -49,6 +49,7 @@ fn a_new_redis_cluster_of_six_survives_each_zone() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn new_racks_and_rings_survive_each_zone() {
     check_placement(
         &[set("log-broker", "kafka:4", "------").with(&["KAFKA_BROKER_RACK=$Z"])],

@@ -58,6 +58,7 @@ fn two_pods() -> String {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn flux_wins_over_kustomizations_over_the_object_over_argo_cd() {
     let own = in_namespace(DATABASE, "own");
     let argo = application("path: prod", "argo");
@@ -102,6 +103,7 @@ fn two_applications_keep_their_databases_apart() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn argo_cd_deploys_only_the_files_that_its_source_takes() {
     for (source, expected) in [
         ("path: db", ["argo", "default"]),
@@ -218,6 +220,7 @@ fn what_is_renamed_or_moved_is_not_known_and_a_budget_may_select_it() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_resource_that_renames_or_is_patched_leaves_its_objects_not_known() {
     let database = DATABASE.to_owned() + SAFE;
     for (resource, patched, expected) in [

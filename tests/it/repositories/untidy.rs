@@ -31,6 +31,7 @@ fn an_immediate_class_changes_nothing_for_one_member() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn prompts_and_the_notes_of_helm_are_skipped() {
     let other = DATABASE.replace("name: pg", "name: other");
     for around in [

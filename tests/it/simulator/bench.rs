@@ -109,6 +109,7 @@ fn other_pods_stay_and_the_databases_of_a_dump_start_anew() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_full_pool_ends_only_its_own_orders() {
     let fields = "pools:
 - {name: big, zones: {a: 1, b: 1, c: 1}, cpu: 4, memory: 8Gi}

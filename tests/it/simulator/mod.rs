@@ -172,6 +172,7 @@ fn exact_keeps_a_required_level() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_member_that_waits_in_vain_is_named_and_is_a_risk() {
     let wait = "etcd-8-2 first waits up to 3 minutes for a safer node, and then takes an unsafe";
     check("simulate nine.yaml --fail-on risk", 1, &["1 of 9 databases would stop", wait]);

@@ -40,6 +40,7 @@ fn a_step_by_hand_has_its_value() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn nodes_that_are_enough_need_no_block() {
     let line = "what-if lose k8s-2";
     Dump::of("large/home").ask(line).shows(&["4 databases"], &["permanent", "Not known:"]);

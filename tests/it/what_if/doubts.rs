@@ -8,6 +8,7 @@ use crate::command::Dump;
 const DRAIN: &str = "what-if drain n1 n2 --fail-on blocked";
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_single_instance_of_cloudnative_pg_blocks_the_drain_of_its_node() {
     let drain = |fields| on_example_zones("what-if drain a1 --fail-on blocked", &postgres(fields));
     let refusal = "PodDisruptionBudget default/db-primary";

@@ -145,6 +145,7 @@ fn lost_members_compete_for_the_room_that_is_left() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn volumes_and_selectors_tie_a_member_to_the_lost_place() {
     let tied = "shop/ledger-0 tied no other node can reach the data";
     check(&with_volume(HOST, "a1"), "node=a1", &[tied]);

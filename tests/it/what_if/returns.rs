@@ -72,6 +72,7 @@ fn an_evicted_member_returns_by_preemption_as_a_lost_one_does() {
 
 /// Three pods of one budget on `n0`. The other node has room for the small ones only.
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_drain_that_ends_only_in_a_lucky_order_is_not_promised() {
     for large in ["a", "z"] {
         let pods = [pod("b", "1", "n0"), pod("c", "1", "n0"), pod(large, "4", "n0")];

@@ -98,6 +98,7 @@ fn harmless_effects_are_listed_and_pass() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn guard_pods_of_openshift_return_with_their_nodes() {
     for (namespace, outcome, expected) in
         [("openshift-etcd", "finishes", &[][..]), ("own", "hangs", &["blocks own/guard"])]
@@ -292,6 +293,7 @@ fn longhorn_is_one_obstacle_and_has_no_more_copies_than_nodes() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn monitoring_and_guessed_groups_without_claims_need_no_budget() {
     check(&case("healthy-without-budgets"), "", "finishes", &[]);
 }

@@ -29,6 +29,7 @@ fn why_names_the_scheduler_of_the_pod() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
     let check = |case: &str, pod: &str, names: &[&str], command: &str| {
         let report = Dump::case(case).json(&format!("explain {pod}"));

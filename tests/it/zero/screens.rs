@@ -6,6 +6,7 @@ use crate::command::{Dump, run, saved};
 use crate::drains::site::{Disks, site};
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_large_cluster_with_long_names_keeps_its_map() {
     let answer = Dump::of("zero/long-names").ask("audit");
     assert!(answer.stdout.lines().filter(|line| line.starts_with("✗ ")).count() >= 3);

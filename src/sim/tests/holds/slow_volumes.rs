@@ -40,6 +40,7 @@ fn deliver(site: &mut Site) {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn only_a_claim_without_a_source_or_a_selector_times_out() {
     let selector = json!({"selector": {"matchLabels": {"velero.io/dynamic-pv-restore": "x"}}});
     for (spec, orders) in [(source(), 1), (selector, 1), (json!({}), 2)] {

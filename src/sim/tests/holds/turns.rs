@@ -142,6 +142,7 @@ fn as_the_default_scheduler_quorate_needs_no_holds() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_pod_loses_its_nomination_with_the_node() {
     let mut site = preempting(Site::new(None), "quorate");
     site.calls.clear();

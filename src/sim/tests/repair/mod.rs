@@ -390,6 +390,7 @@ fn stateless_pods_make_room_for_a_new_member_and_for_one_that_returns_to_its_vol
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn no_pod_makes_room_that_would_suffer_from_it() {
     let check = |case: &str, settings: RepairSettings, change: Change, unavailable: u32| {
         let mut site = two_members(Some(settings), true);

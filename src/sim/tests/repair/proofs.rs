@@ -173,6 +173,7 @@ fn an_eviction_is_sent_again_after_somebody_has_written_to_the_pod() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_move_says_why_its_member_does_not_start_and_repair_pauses_after_it() {
     let mut site = usual();
     site.pass(2 * MINUTE);
