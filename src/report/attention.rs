@@ -6,6 +6,7 @@ use itertools::Itertools;
 
 use super::grid::worst_first;
 use super::headline::leaderless;
+use crate::analysis::audit::{Finding, FindingKind};
 use crate::analysis::words::{NAMED_MAX, database};
 use crate::model::{all_of, counted};
 use crate::placement::map::{Database, Map};
@@ -26,12 +27,18 @@ pub(super) struct Excerpt<'a> {
     pub rest: String,
 }
 
+/// The databases that one failure stops for minutes, until their operator is back.
+pub(super) fn failing_over_late(findings: &[Finding]) -> BTreeSet<String> {
+    let late = findings.iter().filter(|it| it.kind == FindingKind::LateFailover);
+    late.flat_map(|it| &it.gist.databases).cloned().collect()
+}
+
 /// The ways to show a map in at most `most` rows, the shortest first. The second is the usual one.
-/// `late` has the databases that one failure stops for minutes, until their operator is back.
+/// `late` comes from [`failing_over_late`].
 pub(super) fn excerpts<'a>(
     map: &'a Map,
     health: &MapHealth,
-    late: &BTreeSet<&str>,
+    late: &BTreeSet<String>,
     most: usize,
 ) -> Vec<Excerpt<'a>> {
     let parts = worst_first(map, health);
@@ -69,7 +76,7 @@ fn rest(
     shown: usize,
     health: &MapHealth,
     leaderless: &BTreeSet<String>,
-    late: &BTreeSet<&str>,
+    late: &BTreeSet<String>,
 ) -> String {
     let names = all[shown..].iter().map(|(rating, part)| (*rating, database(&part.name)));
     let left_out = health.left_out.iter().map(|name| (Rating::Unknown, name.as_str()));
@@ -86,7 +93,7 @@ fn rest(
     }
 
     let safe = rest.get(&Rating::Safe).into_iter().flatten();
-    let late = match safe.filter(|name| late.contains(*name)).count() {
+    let late = match safe.filter(|name| late.contains(**name)).count() {
         0 => String::new(),
         count => format!(" ({count} only after a late failover)"),
     };

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::attention::excerpts;
+use super::attention::{excerpts, failing_over_late};
 use super::caveats::{Assumptions, domain_lines, gap_lines, zones_text};
 use super::entry::Entry;
 use super::failure::failure_text;
@@ -43,8 +43,7 @@ impl Overview<'_> {
         let entries = entries(report.findings.iter().filter(is_shown), map, call);
 
         let opening = self.opening(call);
-        let late = report.findings.iter().filter(|it| it.kind == FindingKind::LateFailover);
-        let late = late.flat_map(|it| &it.gist.databases).map(String::as_str).collect();
+        let late = failing_over_late(&report.findings);
         let mut excerpts = excerpts(map, &report.health, &late, LINES_MAX);
         excerpts.drain(..if is_verbose { excerpts.len() - 1 } else { 0 });
         let is_cut = excerpts.pop_if(|whole| whole.rows.len() > LINES_MAX && !is_verbose).is_some();

@@ -15,7 +15,7 @@ use serde::Serialize;
 use sha2::{Digest, Sha256};
 
 use self::advice::Advice;
-use super::attention::excerpts;
+use super::attention::{excerpts, failing_over_late};
 use super::caveats::caveat_lines;
 use super::comparison::{self, MovedPod};
 use super::figures::Cells;
@@ -80,6 +80,9 @@ pub struct HtmlPage<'a> {
     /// Sentences and tables below the headline.
     #[serde(skip)]
     notes: Vec<String>,
+    /// The databases that survive a failure only after a late failover.
+    #[serde(skip)]
+    late: BTreeSet<String>,
     #[serde(skip)]
     tables: Vec<Cells>,
 }
@@ -116,7 +119,7 @@ impl<'a> HtmlPage<'a> {
     ) -> Self {
         let page = Self::of_placements(source, vec![Placement { title: "", map }]);
         let advice = Advice::of_findings(findings, map, call);
-        Self { headline: headline.to_owned(), advice, ..page }
+        Self { headline: headline.to_owned(), advice, late: failing_over_late(findings), ..page }
     }
 
     /// Compares two placements of the same pods.
@@ -140,6 +143,7 @@ impl<'a> HtmlPage<'a> {
             advice: Vec::new(),
             apply: None,
             health: None,
+            late: BTreeSet::new(),
             notes: Vec::new(),
             tables: Vec::new(),
         }
@@ -183,7 +187,7 @@ impl<'a> HtmlPage<'a> {
             map.hosts.iter().map(|host| names.short(&host.name)).collect()
         });
         let overview = maps().find(|_| self.placements.len() == 1).and_then(|map| {
-            let excerpt = excerpts(map, health, &BTreeSet::new(), 0).into_iter().nth(1)?;
+            let excerpt = excerpts(map, health, &self.late, 0).into_iter().nth(1)?;
             Some((GridTable::of(map, health, &excerpt.rows), excerpt.rest))
         });
 
