@@ -152,7 +152,7 @@ fn each_advised_budget_is_counted_and_lets_one_member_go() {
             create_database(&cluster, &all[all.len() - 1], &name, part);
         }
     }
-    let _controller = plane.start_controller_manager("disruption");
+    let _controller = plane.start_controllers_with(&["--only-budgets"]);
 
     let created = follow_advice(&plane);
     assert_one_member_may_go(&cluster, &created);
