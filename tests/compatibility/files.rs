@@ -22,12 +22,15 @@ fn unpacked(release: &str, archive: &str, folder: &str) -> PathBuf {
     folder
 }
 
-/// All that `old` has is in `new`, with the same value. An empty object may be left out.
+/// All that `old` has is in `new`, with the same value. Only empty annotations may be left out:
+/// other empty objects, such as a selector, have a meaning.
 pub fn is_within(old: &Value, new: &Value) -> bool {
     match (old, new) {
         (Value::Object(old), Value::Object(new)) => {
-            let empty = json!({});
-            old.iter().all(|(name, old)| is_within(old, new.get(name).unwrap_or(&empty)))
+            old.iter().all(|(name, old)| match new.get(name) {
+                Some(new) => is_within(old, new),
+                None => name == "annotations" && *old == json!({}),
+            })
         }
         (Value::Array(old), Value::Array(new)) => {
             old.iter().all(|old| new.iter().any(|new| is_within(old, new)))
