@@ -77,12 +77,12 @@ pub struct HtmlPage<'a> {
     /// How to carry out all the advice: a sentence, and perhaps a command.
     apply: Option<(&'static str, Option<String>)>,
     health: Option<&'a MapHealth>,
-    /// Sentences and tables below the headline.
-    #[serde(skip)]
-    notes: Vec<String>,
     /// The databases that survive a failure only after a late failover.
     #[serde(skip)]
     late: BTreeSet<String>,
+    /// Sentences and tables below the headline.
+    #[serde(skip)]
+    notes: Vec<String>,
     #[serde(skip)]
     tables: Vec<Cells>,
 }
