@@ -99,8 +99,8 @@ def audit_during_failover() -> None:
 
     expect(within(120, is_promoted), "a replica is promoted")
     say(f"{len(audits)} audits in {time.monotonic() - visible:.0f} s without a leader")
-    is_right = audits and all("✓" not in audit and NO_PRIMARY in audit for audit in audits)
-    expect(is_right, "none of them has a check mark")
+    wrong = [audit for audit in audits if "✓" in audit or NO_PRIMARY not in audit]
+    expect(audits and not wrong, f"none of them has a check mark {wrong}")
 
     nodes.kill(leader)
     wait_until("the old leader copies the data again", lambda: reinitializes(leader))
@@ -120,4 +120,5 @@ def reinitializes(member: kube.Pod) -> bool:
 
 
 def screen(*arguments: str) -> str:
-    return " ".join(kube.run("quorate", *arguments, codes=(0, 1)).split())
+    """In lower case and on one line, because a phrase can start a sentence or span two lines."""
+    return " ".join(kube.run("quorate", *arguments, codes=(0, 1)).lower().split())
