@@ -11,6 +11,9 @@ from history import History
 
 THREE = ("a1", "b1", "c1")
 APPLICATION_MILLICORES = 300
+# If one database fills the first node before the others register, a member of the second database
+# waits this long for room there, and holds its place on another node meanwhile.
+SHORT_WAIT_SECONDS = 180
 
 
 @drill
@@ -42,6 +45,7 @@ def nodes_under_pending_pods() -> None:
     wait_until(
         "the nodes are full",
         lambda: all(nodes.free_millicores(node) < APPLICATION_MILLICORES for node in THREE),
+        seconds=SHORT_WAIT_SECONDS + 120,
     )
 
     owners = members_with_volumes()
