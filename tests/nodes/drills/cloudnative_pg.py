@@ -8,7 +8,7 @@ import nodes
 import quorate
 from checks import expect, say, wait_until
 from client import Client, stopped
-from databases.cloudnative_pg import CloudNativePg, install_operator
+from databases.cloudnative_pg import OPERATOR, CloudNativePg, install_operator
 from drills import drill
 from drills.rebuilds import REBUILD, await_pending
 
@@ -51,6 +51,12 @@ def cloudnative_pg_moves() -> None:
     expect("b" in pinned.wait().zones(), "pinned is in two zones")
 
     expect([movable.primary().uid, pinned.primary().uid] == primaries, "the primaries have stayed")
+    # Both pods of the operator have started in zone a, and a failover would wait for them.
+    kube.kubectl("delete", "pod", kube.pods(namespace=OPERATOR)[0].name, namespace=OPERATOR)
+    wait_until(
+        "the operator runs in both zones",
+        lambda: {pod.zone for pod in kube.pods(namespace=OPERATOR) if pod.is_ready} == {"a", "b"},
+    )
     expect(quorate.would_stop("a") == (set(), set()), "zone a would stop nothing")
     for client in clients:
         client.expect_no_harm()
