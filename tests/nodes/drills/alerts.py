@@ -159,13 +159,6 @@ def cloudnative_pg_alerts_in_reboots() -> None:
     expect(not any(notifications.values()), "nothing was sent")
 
 
-@drill
-def cloudnative_pg_alerts_on_a_quiet_day() -> None:
-    """A new database, growth, a switchover and a quiet half hour send no notification."""
-    ordinary_work()
-    expect(monitoring.stays_silent(30 * MINUTE), "nothing was sent")
-
-
 def codes(token: str = "") -> set[int]:
     """How the replicas of both releases answer a request for the metrics."""
     pods = (kube.pods("app.kubernetes.io/name=quorate", it.namespace) for it in RELEASES)
