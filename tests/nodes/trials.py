@@ -125,8 +125,10 @@ class Procedure:
         # The last proof can come too early, and a person then repeats only that one.
         kube.run("sh", "-c", block, codes=(0, 1))
         # The last step of a switchover has no command: a person waits for the new primary.
-        wait_until("the commands have made the move", self._has_nothing_to_do, seconds=240)
+        wait_until("no move is planned", self._has_nothing_to_do, seconds=240)
         self.database.wait()
+        # A database without a primary has no plan either, so this must hold once it is healthy.
+        expect(self._has_nothing_to_do(), "the commands have made the move")
 
         before = self._state()
         kube.run("sh", "-c", block, codes=(0, 1))
