@@ -13,7 +13,7 @@ use crate::stage::{CLASS, MEMBERS, NAMESPACE, SYSTEM};
 pub const OPERATOR: Operator = Operator {
     name: "cloudnative-pg",
     module: "github.com/cloudnative-pg/cloudnative-pg",
-    version: "v1.30.2",
+    version: "v1.31.0",
     package: "cmd/manager",
     replaced: &[],
     kinds: &["config/crd/bases"],
