@@ -32,16 +32,16 @@ fn the_laws_hold_in_small_random_clusters() {
 #[test]
 #[ignore = "needs many seeds"]
 fn the_laws_hold_in_large_healthy_clusters() {
-    one_in(47)
-        .of((10..200).step_by(2))
+    one_in(13)
+        .of((10..70).step_by(2))
         .for_each(|seed| laws::check(&clusters::random(seed, 500).file(), 2));
 }
 
 #[test]
 #[ignore = "needs many seeds"]
 fn the_laws_hold_in_large_clusters_with_an_outage() {
-    one_in(47)
-        .of((11..200).step_by(2))
+    one_in(13)
+        .of((11..70).step_by(2))
         .for_each(|seed| laws::check(&clusters::random(seed, 500).file(), 2));
 }
 
