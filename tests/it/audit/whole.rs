@@ -119,10 +119,8 @@ fn a_namesake_of_another_operator_is_no_part() {
 /// The dumps in a folder, each without one of the namespaces that have Bound volumes.
 fn check_each_namespace(folder: &str) -> usize {
     let mut checked = 0;
-    for file in fs::read_dir(format!("tests/data/{folder}")).unwrap() {
-        let name = file.unwrap().file_name().into_string().unwrap();
-        let Some(name) = name.strip_suffix(".json") else { continue };
-        let dump = Dump::of(&format!("{folder}/{name}"));
+    for name in Dump::names_in(&[folder]) {
+        let dump = Dump::of(&name);
         let bound = dump.0.iter().filter(|it| text(it, "/status/phase") == "Bound");
         let names = BTreeSet::from_iter(bound.map(|it| text(it, "/spec/claimRef/namespace")));
         for namespace in names.into_iter().filter(|name| !name.is_empty()) {
