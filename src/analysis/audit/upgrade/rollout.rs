@@ -126,17 +126,6 @@ impl Rollout<'_> {
         }
 
         add_stops(&outcome.report, &budgets, &groups, order, report);
-        let is_unlikely = |held: &mut Held| held.drain.is_race && self.is_crowded(held);
-        for held in outcome.held.extract_if(.., is_unlikely) {
-            // This needs both an unlucky earlier drain and a lost race, so it is only listed.
-            let groups = held.pods.iter().flat_map(|pod| view.memberships(pod));
-            let reason =
-                format!("a drain hangs if an earlier one crowds it: {}", held.drain.because);
-            report.unknown.extend(groups.take(1).map(|own| (own.key.to_string(), reason.clone())));
-            for drained in &mut outcome.report.nodes {
-                drained.blocked.retain(|drain| drain.blocked_by != held.drain.blocked_by);
-            }
-        }
         for held in std::mem::take(&mut outcome.held) {
             let Drain { blocked_by, node, .. } = held.drain.clone();
             let gaps = &self.today.view.snapshot().gaps;
