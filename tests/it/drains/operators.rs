@@ -38,6 +38,24 @@ fn a_healthy_primary_leaves_after_a_switchover() {
     postgres(THREE, Disks::Local).ask("what-if upgrade").exits(0);
 }
 
+/// The drain of a small host moves its replica to the primary on a1. When a1 is drained, `web` can
+/// take that small host, and the pending replica uses up the budget that the old primary needs.
+#[test]
+#[ignore = "needs an optimized build"]
+fn an_upgrade_may_hang_if_an_earlier_drain_brings_a_replica_to_the_primary() {
+    let cluster = |small: &str| {
+        let site = site(THREE, Disks::Network).cloudnative_pg(THREE, "a1 b1");
+        let mut dump = site.deployment("web", "a1").dump;
+        dump.get("Pod", "web-5d8f-x0")["spec"]["containers"][0]["resources"] =
+            json!({"requests": {"cpu": "1"}});
+        for (node, cpu) in [("a1", "3"), ("b1", small), ("c1", small)] {
+            dump.get("Node", node)["status"]["allocatable"]["cpu"] = json!(cpu);
+        }
+        dump.json("what-if upgrade")["outcome"].take()
+    };
+    assert_eq!([cluster("1"), cluster("3")], ["mayHang", "finishes"]);
+}
+
 #[test]
 fn cloudnative_pg_makes_no_switchover_while_it_lacks_an_instance() {
     let absent = postgres("a1 b1 c1:absent", Disks::Local);
