@@ -289,10 +289,8 @@ pub fn decisions(data: &[u8]) {
     let mut lines = text.lines();
     let topic = lines.next().unwrap_or_default();
     for (number, line) in lines.enumerate() {
-        let read = conformance::compare(&framework, topic, number, line, &mut report);
-        if let Err(error) = read {
-            assert_is_line(&error.to_string());
-        }
+        // An error may quote control characters. The program escapes them when it prints it.
+        _ = conformance::compare(&framework, topic, number, line, &mut report);
     }
     serde_json::to_string(&report).unwrap();
 }
