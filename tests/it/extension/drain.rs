@@ -1,8 +1,9 @@
 //! Drains all nodes at once, with the replicas of Quorate on them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::StreamExt;
 use k8s_openapi::api::core::v1::{Namespace, Node, Pod};
@@ -24,7 +25,7 @@ const ENDPOINT_LAG: Duration = Duration::from_secs(1);
 struct Kubelet<'a> {
     rig: &'a Rig,
     running: BTreeMap<String, Replica>,
-    ending: Vec<(Instant, Replica)>,
+    ending: Vec<Replica>,
 }
 
 impl Kubelet<'_> {
@@ -36,25 +37,25 @@ impl Kubelet<'_> {
             |name: &String, _: &mut Replica| pods.iter().all(|pod| pod.name_any() != *name);
         for (_, mut replica) in self.running.extract_if(.., is_gone) {
             replica.process.signal(Signal::Term);
-            self.ending.push((Instant::now(), replica));
+            // The next turn may come after the process has ended, if the API server is busy.
+            let (endpoints, port) = (self.rig.endpoints.clone(), replica.port);
+            thread::spawn(move || {
+                thread::sleep(ENDPOINT_LAG);
+                endpoints.lock().unwrap().retain(|other| *other != port);
+            });
+            self.ending.push(replica);
         }
 
-        let mut endpoints = Vec::new();
         for (index, pod) in pods.iter().enumerate() {
             let name = pod.name_any();
             let replica = self.running.entry(name.clone()).or_insert_with(|| self.rig.spawn());
-            if pod.spec.as_ref().unwrap().node_name.is_some() {
-                endpoints.push(replica.port);
-            } else if replica.is_ready() {
-                endpoints.push(replica.port);
+            if pod.spec.as_ref().unwrap().node_name.is_none() && replica.is_ready() {
+                self.rig.endpoints.lock().unwrap().push(replica.port);
                 let binding = json!({"metadata": {"name": name}, "target": {"name": nodes[index]}});
                 _ = cluster
                     .post(&format!("/api/v1/namespaces/{SYSTEM}/pods/{name}/binding"), &binding);
             }
         }
-        let lagging = self.ending.iter().filter(|(since, _)| since.elapsed() < ENDPOINT_LAG);
-        endpoints.extend(lagging.map(|(_, replica)| replica.port));
-        *self.rig.endpoints.lock().unwrap() = endpoints;
     }
 
     fn wait_for_ready_pods(&mut self, nodes: &[&str], count: usize) {
@@ -104,25 +105,30 @@ impl Kubelet<'_> {
 fn watch_quorums(rig: &Rig) -> JoinHandle<BTreeSet<String>> {
     let pods = Api::<Pod>::namespaced(rig.cluster.kube(), "shop");
     let before = block_on(pods.list(&ListParams::default())).unwrap();
-    let version = before.metadata.resource_version.as_ref().unwrap();
-    let mut events = block_on(pods.watch(&WatchParams::default(), version)).unwrap().boxed();
+    let mut version = before.metadata.resource_version.clone().unwrap();
 
     thread::spawn(move || {
         let mut ready: BTreeSet<String> = before.iter().map(ResourceExt::name_any).collect();
         let mut stopped = BTreeSet::new();
+        // An API server ends a watch that falls behind, so the next one continues from there.
         loop {
-            let (is_ready, name) = match block_on(events.next()).unwrap().unwrap() {
-                WatchEvent::Added(pod) | WatchEvent::Modified(pod) => {
-                    (is_ready(&pod), pod.name_any())
+            let events = block_on(pods.watch(&WatchParams::default(), &version));
+            let mut events = events.unwrap().boxed();
+            while let Some(event) = block_on(events.next()) {
+                let (is_ready, pod) = match event.unwrap() {
+                    WatchEvent::Added(pod) | WatchEvent::Modified(pod) => (is_ready(&pod), pod),
+                    WatchEvent::Deleted(pod) => (false, pod),
+                    WatchEvent::Bookmark(_) => continue,
+                    WatchEvent::Error(error) => panic!("{error}"),
+                };
+                version = pod.resource_version().unwrap();
+                let name = pod.name_any();
+                let Some((database, _)) = name.split_once('-') else { return stopped };
+                _ = if is_ready { ready.insert(name.clone()) } else { ready.remove(&name) };
+                let members = (0..3).map(|member| format!("{database}-{member}"));
+                if members.filter(|member| ready.contains(member)).count() < 2 {
+                    stopped.insert(database.to_owned());
                 }
-                WatchEvent::Deleted(pod) => (false, pod.name_any()),
-                WatchEvent::Bookmark(_) => continue,
-                WatchEvent::Error(error) => panic!("{error}"),
-            };
-            let Some((database, _)) = name.split_once('-') else { return stopped };
-            _ = if is_ready { ready.insert(name.clone()) } else { ready.remove(&name) };
-            if (0..3).filter(|member| ready.contains(&format!("{database}-{member}"))).count() < 2 {
-                stopped.insert(database.to_owned());
             }
         }
     })
@@ -161,7 +167,10 @@ fn a_drain_of_all_nodes_at_once_stops_databases_only_without_the_guard() {
         rig.cluster.post("/apis/apps/v1/namespaces/shop/statefulsets", &set).unwrap();
     }
 
-    assert_eq!(kubelet.drain(OLD, NEW), BTreeSet::new());
+    let stopped = kubelet.drain(OLD, NEW);
+    let log = fs::read_to_string(rig.plane.file("kube-apiserver-0.log")).unwrap();
+    let unanswered: Vec<&str> = log.lines().filter(|line| line.contains("failing open")).collect();
+    assert_eq!(stopped, BTreeSet::new(), "calls without an answer: {unanswered:#?}");
     assert_eq!(kubelet.ending.len(), 2, "both replicas were replaced");
 
     // The spare nodes are closed now, so members would stay pending.
