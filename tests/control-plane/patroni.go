@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -36,6 +37,8 @@ const (
 // and answers the operator, which waits for the roles.
 type patroni struct {
 	client kubernetes.Interface
+	// An election in the middle of a switchover would see no leader, and make a second one.
+	leaderLock sync.Mutex
 }
 
 func newPatroniCommand() *cobra.Command {
@@ -48,7 +51,7 @@ func newPatroniCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p := &patroni{client}
+			p := &patroni{client: client}
 			go wait.UntilWithContext(command.Context(), p.elect, patroniPeriod)
 			server := &http.Server{
 				Addr:              ":" + patroniPort,
@@ -78,6 +81,8 @@ func (p *patroni) members(ctx context.Context, namespace, selector string) ([]v1
 
 // elect gives each cluster without a leader a new one, and all others the role of a replica.
 func (p *patroni) elect(ctx context.Context) {
+	p.leaderLock.Lock()
+	defer p.leaderLock.Unlock()
 	members, err := p.members(ctx, metav1.NamespaceAll, patroniSelector)
 	if err != nil {
 		klog.ErrorS(err, "No leader was elected.")
@@ -111,6 +116,20 @@ func (p *patroni) setRole(ctx context.Context, namespace, name, role string) {
 		ctx, name, types.MergePatchType, patch, metav1.PatchOptions{})
 	if err != nil {
 		klog.ErrorS(err, "A pod did not get its role.", "pod", klog.KRef(namespace, name))
+	}
+}
+
+// reportPositions changes the pod of a new leader for ten seconds, as Patroni does while the database
+// takes writes. The operator waits for a change, but drops those that come before it has the answer.
+func (p *patroni) reportPositions(ctx context.Context, namespace, name string) {
+	const status = `{"metadata": {"annotations": {"status": "{\"xlog_location\": %d}"}}}`
+	for position := range 10 * time.Second / patroniPeriod {
+		time.Sleep(patroniPeriod)
+		_, err := p.client.CoreV1().Pods(namespace).Patch(
+			ctx, name, types.MergePatchType, fmt.Appendf(nil, status, position), metav1.PatchOptions{})
+		if err != nil {
+			klog.ErrorS(err, "A leader did not report its position.", "pod", klog.KRef(namespace, name))
+		}
 	}
 }
 
@@ -154,8 +173,11 @@ func (p *patroni) answerTo(request *http.Request, address net.Addr) (any, error)
 		if err := json.NewDecoder(request.Body).Decode(&wanted); err != nil {
 			return nil, err
 		}
+		p.leaderLock.Lock()
+		defer p.leaderLock.Unlock()
 		p.setRole(ctx, pod.Namespace, wanted.Leader, patroniReplica)
 		p.setRole(ctx, pod.Namespace, wanted.Member, patroniLeader)
+		go p.reportPositions(context.WithoutCancel(ctx), pod.Namespace, wanted.Member)
 		return map[string]any{}, nil
 	default:
 		return map[string]any{"state": "running", "role": pod.Labels[patroniRoleLabel]}, nil
