@@ -15,9 +15,11 @@ pub fn follow(shell: &Shell, cluster: &Cluster, operator: &Operator, database: &
     let name = format!("{NAMESPACE}/{database}");
     let mut rounds = Vec::new();
     let helps = loop {
-        let found = shell.report(&["fix", &name])["changes"][0].take();
+        let report = shell.report(&["fix", &name]);
+        let found = &report["changes"][0];
         if found["finding"]["takesQuorum"] != true {
-            break true;
+            // The database starts in one zone, so there must have been advice.
+            break !rounds.is_empty();
         }
         if rounds.len() == ROUNDS_MAX {
             break false;
@@ -39,13 +41,15 @@ pub fn follow(shell: &Shell, cluster: &Cluster, operator: &Operator, database: &
     json!({"database": database, "rounds": rounds, "helps": helps})
 }
 
-/// The blocks of commands in a text. Hints for manual steps are left out.
+/// The blocks of commands in a text, without those that need a person in an editor. Where nobody
+/// answers the operator, no label shows the primary, and the block of a move is commented out.
 fn commands(text: &str) -> Vec<String> {
-    text.replace("&&\n", "&& ")
+    text.replace("\n    # ", "\n    ")
+        .replace("&&\n", "&& ")
         .replace("||\n", "|| ")
         .lines()
         .map(|line| line.trim_start().trim_start_matches("Run:").trim_start())
-        .filter(|line| line.starts_with("kubectl "))
+        .filter(|line| line.starts_with("kubectl ") && !line.contains("kubectl edit "))
         .map(str::to_owned)
         .collect()
 }
