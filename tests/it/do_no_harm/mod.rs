@@ -29,6 +29,7 @@ use serde_json::{Value, json};
 use self::user::{Harm, User};
 use self::world::{Database, Engine, Storage, World};
 
+/// The gate plays all of these too, because harmful advice must not land.
 const CLUSTERS: u64 = 300;
 const PRESETS: [&str; 4] =
     ["bitnami-etcd", "percona-xtradb-cluster", "rabbitmq", "zalando-postgres"];
@@ -73,12 +74,6 @@ fn advice_leaves_no_host_path_behind() {
     let totals = campaign_in(World::with_host_path, 0..CLUSTERS, |_| true);
     let totals = totals.unwrap_or_else(|harm| panic!("{harm}"));
     assert!(totals.followed as u64 > CLUSTERS, "{totals:?}");
-}
-
-#[test]
-#[ignore = "needs an optimized build"]
-fn advice_leaves_no_host_path_behind_in_a_few_clusters() {
-    campaign_in(World::with_host_path, 0..12, |_| true).unwrap();
 }
 
 #[test]
