@@ -99,8 +99,17 @@ def parse(run: str) -> list[Test]:
 
 
 def run(group: Group, pattern: str = "") -> int:
-    tests = filter(group.has, ignored_tests(group.build))
-    names = [test.name for test in tests if re.search(pattern, test.name)]
+    try:
+        wanted = re.compile(pattern)
+    except re.error as error:
+        sys.exit(f"{pattern} is not a regular expression: {error}")
+    tests = [test for test in ignored_tests(group.build) if wanted.search(test.name)]
+    names = [test.name for test in tests if group.has(test)]
+
+    skipped = [test for test in tests if not group.has(test)]
+    others = [name for name, other in GROUPS.items() if any(map(other.has, skipped))]
+    if pattern and others:
+        print(f"Other tests match in these groups: {', '.join(others)}", file=sys.stderr)
     # Without names, all tests would run.
     if not names:
         sys.exit("No test of this group matches.")
@@ -135,7 +144,8 @@ def check() -> None:
     files = output("git", "ls-files", "--cached", "--others", "--exclude-standard", "*.rs")
     sources = "\n".join((ROOT / file).read_text() for file in files.splitlines())
     if tests := never_run(ignored_tests(OPTIMIZED), scripts, sources):
-        sys.exit("\n  ".join(["No script runs these ignored tests (CONTRIBUTING.md):", *tests]))
+        problem = 'No script runs these tests. See "Where a new test runs" in CONTRIBUTING.md.'
+        sys.exit("\n  ".join([problem, *tests]))
 
 
 def main() -> None:
