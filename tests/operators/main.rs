@@ -1,8 +1,8 @@
 //! Real database operators on a real control plane: where do the members of their databases go, and
 //! does Quorate's advice help?
 //!
-//! `cargo run --release --example operators -- cloudnative-pg moco` builds each operator from its
-//! Go module, and creates databases while two of three zones are half full, half of them with
+//! This program, whose command is in `tests/README.md`, builds each operator that it is given from
+//! its Go module, and creates databases while two of three zones are half full, half of them with
 //! `schedulerName: quorate` and half with kube-scheduler. It reports over how many zones each
 //! database is spread, and which groups the audit finds. Then it follows the advice of
 //! `quorate fix` for two databases, and drains nodes. The exit code is 1 if something is not as
