@@ -38,7 +38,8 @@ impl Kubelet<'_> {
         for (_, mut replica) in self.running.extract_if(.., is_gone) {
             replica.process.signal(Signal::Term);
             // The next turn may come after the process has ended, if the API server is busy.
-            let (endpoints, port) = (self.rig.endpoints.clone(), replica.port);
+            let endpoints = self.rig.endpoints.clone();
+            let port = replica.port;
             thread::spawn(move || {
                 thread::sleep(ENDPOINT_LAG);
                 endpoints.lock().unwrap().retain(|other| *other != port);
