@@ -14,7 +14,7 @@ use super::local_data::{LocalData, Restart, Wipe};
 use super::replay::Replay;
 use crate::framework::Diagnosis;
 use crate::model::{PodKey, Str, all_of};
-use crate::placement::{FailureDomains, GroupStanding, State, TopologyMemo};
+use crate::placement::{FailureDomains, GroupStanding, State};
 use crate::plugins::eligibility::nodes_without_affinity;
 use crate::plugins::reaching_claims_of;
 use crate::snapshot::{Member, NodeSet, PodInfo, Snapshot, View};
@@ -117,9 +117,8 @@ pub(crate) fn recovery(
         return Ok(Sequel::default());
     }
 
-    let replay = Replay::new(view, question.schedulers, question.pods).with_domains(domains);
-    let topology = TopologyMemo::new(question.topology.clone());
-    let scheduling = replay.scheduling(&topology);
+    let replay = Replay::new(view, question.schedulers, question.pods, question.topology);
+    let scheduling = replay.scheduling();
     let mut others = view.nodes().present().clone();
     others.difference_with(&hosts);
     let forecast = scheduling.forecast(&hosts, 0).with_failed_nodes().on_copy(Some(copy));

@@ -15,10 +15,11 @@ use crate::waiting::Question;
 /// that is closest to the other members.
 pub(crate) fn place_worst_case(
     schedulers: Schedulers<'_>,
+    topology: &Topology,
     cluster: &mut Snapshot,
     pods: &mut [Pod],
 ) {
-    let domains = FailureDomains::of(&cluster.view(), &Topology::default());
+    let domains = FailureDomains::of(&cluster.view(), topology);
     let mut working = cluster.nodes().present().clone();
     working.difference_with(cluster.nodes().not_ready());
     let is_due = |pod: &&mut Pod| {

@@ -10,7 +10,7 @@ use super::amounts::ResourceList;
 use super::amounts::amounts;
 use super::managed_fields::ManagedMeta;
 use super::meta::{ObjectMeta, is_false, optional_time, str_is_empty};
-use crate::model::{CLOSED_KEY, Str, Taint, null_as_default};
+use crate::model::{Str, Taint, null_as_default};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(from = "StoredNode")]
@@ -149,7 +149,7 @@ impl From<StoredNode> for Node {
             writer.fields_v1.spec.as_ref().is_some_and(|spec| spec.taints.is_some())
         };
         let written = metadata.writers.iter().filter(has_set_taints).filter_map(|it| it.time).min();
-        let is_manual = |taint: &&Taint| !taint.is_passing() || taint.key == CLOSED_KEY;
+        let is_manual = |taint: &&Taint| !taint.is_passing() || taint.is_closing();
         if let Some(time) = written {
             for taint in spec.taints.iter().filter(is_manual) {
                 spec.taint_times.entry(taint.key.clone()).or_insert(time);

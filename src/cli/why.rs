@@ -26,7 +26,7 @@ use crate::model::{PodKey, Str};
 use crate::offline::expand::missing_pods_within_limits;
 use crate::placement::map::Map;
 use crate::placement::{
-    Census, ClusterStanding, FailureDomains, MapHealth, unknown_required_level,
+    Census, ClusterStanding, FailureDomains, MapHealth, Topology, unknown_required_level,
 };
 use crate::plugins::absence::down_zone;
 use crate::report::{Detail, Invocation, MissingInput, Troubles, recorded_text};
@@ -61,7 +61,6 @@ pub(crate) struct WhyArgs {
 
 /// The schedulers whose rules explain a pod.
 struct SchedulerProfiles {
-    quorate: EffectiveConfiguration,
     frameworks: Frameworks,
     /// Whether the user has named a configuration. It then explains all pods.
     is_given: bool,
@@ -73,6 +72,7 @@ struct ReadCluster<'a> {
     has_volumes: bool,
     snapshot: &'a Snapshot,
     presets: &'a [Preset],
+    topology: Topology,
     copy: ClusterCopy,
 }
 
@@ -114,6 +114,7 @@ pub(crate) fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCod
         has_volumes,
         snapshot: &snapshot,
         presets: &presets,
+        topology: args.scope.topology(&snapshot.view())?,
         copy: ClusterCopy::default(),
     };
     let namespace = args.scope.namespace.as_deref();
@@ -132,7 +133,7 @@ fn answer(
     let ReadCluster { objects, snapshot, .. } = cluster;
     let call = &args.scope.invocation_for(objects);
     let view = snapshot.view();
-    let domains = FailureDomains::of(&view, &args.scope.topology(&view)?);
+    let domains = FailureDomains::of(&view, &cluster.topology);
     let namespace = named.map(|pod| &*pod.metadata.namespace).or(args.scope.namespace.as_deref());
     let groups = ClusterStanding::of_namespace(&view, &domains, namespace).groups;
     let stopped = StoppedDatabase::among(&view, &groups);
@@ -240,14 +241,14 @@ pub(super) fn explain_with(
 ) -> anyhow::Result<Explanation> {
     let presets = super::preset_files::presets().all()?;
     let snapshot = snapshot(objects, &presets)?;
-    let quorate = configuration.clone();
     let frameworks = Frameworks::new(configuration, registry)?;
-    let schedulers = SchedulerProfiles { quorate, frameworks, is_given: true };
+    let schedulers = SchedulerProfiles { frameworks, is_given: true };
     let cluster = ReadCluster {
         objects,
         has_volumes: true,
         snapshot: &snapshot,
         presets: &presets,
+        topology: topology(configuration)?,
         copy: ClusterCopy::default(),
     };
     schedulers.explain(&cluster, pod)
@@ -353,7 +354,6 @@ impl SchedulerProfiles {
     fn read(args: &WhyArgs, snapshot: &Snapshot, registry: &Registry) -> anyhow::Result<Self> {
         let settings = args.scope.settings_for(&snapshot.view())?;
         Ok(Self {
-            quorate: settings.as_written()?,
             frameworks: settings.frameworks(registry)?,
             is_given: args.scope.config.is_some(),
         })
@@ -376,13 +376,14 @@ impl SchedulerProfiles {
             framework: self.profile(&PodInfo::of_object(&pod)),
             quorate: self.frameworks.schedulers().quorate,
             view: &cluster.snapshot.view_with(Overlay { removed, ..Overlay::default() }),
+            topology: &cluster.topology,
             pod: &pod,
             node: Some(&node).filter(|node| !node.is_empty()),
             presets: cluster.presets,
             objects: cluster.objects,
             has_volumes: cluster.has_volumes,
         };
-        let domains = FailureDomains::of(question.view, &topology(&self.quorate)?);
+        let domains = question.domains();
         let warning = unknown_required_level(&PodInfo::of_object(&pod), question.view, &domains);
         let mut report = explain(&question, &cluster.copy)?;
         report.warning = warning.or(report.warning);

@@ -81,6 +81,10 @@ impl Framework {
             || self.scores.iter().any(|score| score.name == name)
     }
 
+    pub(crate) fn preempts(&self) -> bool {
+        self.post_filter.is_some()
+    }
+
     /// Whether a filter or a score is one that a user has written.
     pub(crate) fn has_own_stage(&self) -> bool {
         !self.own_filters.is_empty() || self.scores.iter().any(|score| score.is_own)

@@ -371,6 +371,11 @@ impl Catalogue {
         self.declaring.iter().find(|(_, place)| is_own(*place)).map(|(known, _)| &known.group)
     }
 
+    /// Whether the labels of this preset's pods do not tell which of them hold shards.
+    pub(crate) fn hides_shards(&self, preset: &Str) -> bool {
+        self.shard_holders.contains_key(preset)
+    }
+
     /// Returns the definitions of the presets, without their copies for forks.
     pub(super) fn definitions(&self) -> impl Iterator<Item = &Definition> {
         let known = self.definitions.len() / 2;

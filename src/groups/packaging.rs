@@ -12,6 +12,9 @@ pub(crate) struct Packaging {
     pub operator: Str,
     pub variants: Vec<Variant>,
     pub health: Option<HealthField>,
+    /// Whether an operator runs the database. Some set no owner on their StatefulSets.
+    pub has_operator: bool,
+    pub manual: Option<Str>,
 }
 
 /// Where the custom resource with the name of a database has its health.

@@ -401,6 +401,8 @@ impl Preset {
             operator: operator.map_or_else(|| self.name.clone(), Str::from),
             variants: self.variants.clone().unwrap_or_default(),
             health: resource.and_then(DeclaringResource::health_field),
+            has_operator: resource.is_some(),
+            manual: self.manual.clone(),
         }
     }
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::evidence::VerifiedBy;
+use super::ordinal;
 use crate::model::{Labels, Str};
 
 /// The placeholder in a preset's value for the node label to spread over.
@@ -204,8 +205,8 @@ pub struct Replacement {
     /// volume that still exists is only replaced by hand.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tested: Option<Str>,
-    /// A warning about what the procedure can destroy. If set, even a lost volume is only replaced
-    /// by hand.
+    /// A warning about what the procedure can destroy. If set, an intact volume is never replaced,
+    /// and a lost one only by hand.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub caution: Option<Str>,
     /// An additional warning for the member with ordinal 0, which bootstraps the database.
@@ -248,6 +249,13 @@ pub(crate) enum ReplaceAction {
 }
 
 impl Replacement {
+    /// The warnings that apply to the pod with this name.
+    pub(crate) fn caution_for(&self, pod: &str) -> Option<String> {
+        let for_first = self.caution_for_first.as_deref().filter(|_| ordinal(pod) == Some(0));
+        let texts = Vec::from_iter(self.caution.as_deref().into_iter().chain(for_first));
+        Some(texts.join(". ")).filter(|text| !text.is_empty())
+    }
+
     /// Returns the commands with the prefix `if-lost`, without that prefix. They run before the
     /// other commands if the member's volume is lost.
     pub(crate) fn if_lost(&self) -> impl Iterator<Item = &str> {

@@ -12,7 +12,8 @@ pub(crate) const PREFER_NO_SCHEDULE: &str = "PreferNoSchedule";
 
 /// The key of the taint that a cordoned node has.
 pub(crate) const CORDONED: &str = "node.kubernetes.io/unschedulable";
-/// The key of the taint with which a move keeps new pods off nodes, where a cordon would do more.
+/// The start of the key of each taint with which a move keeps new pods off nodes, where a cordon
+/// would do more.
 pub(crate) const CLOSED_KEY: &str = "quorate.dev/closed";
 
 /// A taint of a node.
@@ -86,9 +87,14 @@ impl Taint {
     pub(crate) fn is_passing(&self) -> bool {
         self.key.starts_with("node.kubernetes.io/")
             || self.key.starts_with("node.cloudprovider.kubernetes.io/")
-            || self.key == CLOSED_KEY
+            || self.is_closing()
             || self.is_starting()
             || self.is_leaving()
+    }
+
+    /// Whether a move has set the taint.
+    pub(crate) fn is_closing(&self) -> bool {
+        self.key.starts_with(CLOSED_KEY)
     }
 
     /// Whether a controller removes the taint when a new node is ready for pods.

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::{Str, all_of};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::model::{CLOSED_KEY, Str, all_of};
 use crate::placement::ZONE;
 use crate::snapshot::View;
 use crate::steps::{Command, Label, Step};
@@ -15,8 +17,12 @@ const SCHEDULING_SECONDS_MAX: u32 = 120;
 /// Returns two steps: one closes the nodes to new pods, and one opens them again. They use a taint,
 /// because a cordon would make the operators of other databases on these nodes move primaries or
 /// replace members.
-pub(crate) fn closing_steps(view: &View<'_>, nodes: &[Str]) -> [Step; 2] {
-    let [close, open] = Step::taint(nodes);
+///
+/// The key of the taint ends with a hash of `subject`, the pod or database that the steps are for.
+/// With one key for all, a block that ends would open the nodes of another one that still runs.
+pub(crate) fn closing_steps(view: &View<'_>, nodes: &[Str], subject: &str) -> [Step; 2] {
+    let key = format!("{CLOSED_KEY}-{:08x}", xxh3_64(subject.as_bytes()) >> 32);
+    let [close, open] = Step::taint(nodes, &key.into());
     [close.adding(Label::Risk, [closing_risk(view, nodes)]), open]
 }
 

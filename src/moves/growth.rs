@@ -85,7 +85,8 @@ impl Growth<'_> {
             if closed.is_empty() {
                 steps.push(addition);
             } else {
-                let [close, open] = closing_steps(self.view, &closed).map(omitted);
+                let subject = self.group.key.to_string();
+                let [close, open] = closing_steps(self.view, &closed, &subject).map(omitted);
                 let wait = wait_for_node(self.wait(size, "condition=PodScheduled"));
                 let target = self.view.nodes().name(destination.node);
                 let check = Step::wait(format!("check that node {target} takes pods"));

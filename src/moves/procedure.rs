@@ -10,7 +10,7 @@ use super::placeholders::Placeholders;
 use super::rejoin::JoinTemplate;
 use super::{Move, volumes};
 use crate::api::Pod;
-use crate::groups::{Preset, ReplaceAction, Replacement, ordinal};
+use crate::groups::{Preset, ReplaceAction, Replacement};
 use crate::model::Str;
 use crate::placement::{GroupStanding, Health};
 use crate::safety::{Blocker, Grant, is_lost};
@@ -64,8 +64,9 @@ impl Procedure<'_> {
     /// Returns all steps of the move, for the safety check to replay. Users get [`Self::advice`].
     pub(crate) fn steps(&self) -> Vec<Step> {
         let closed = &self.planned.closed;
-        let closing = (!closed.is_empty()).then(|| closing_steps(self.view, closed));
         let pod = &self.member.pod;
+        let closing =
+            (!closed.is_empty()).then(|| closing_steps(self.view, closed, &pod.key.to_string()));
         let mut steps = vec![self.precondition(true)];
 
         if !self.has_leader && *pod.template.scheduler_name == *OURS {
@@ -197,9 +198,8 @@ impl Procedure<'_> {
         if self.departure_commands().is_empty() {
             return Some(vec![NO_COMMANDS.to_owned()]);
         }
-        let caution = self.caution();
         if is_lost(self.view, pod) {
-            return caution.map(|_| Vec::new());
+            return self.caution().map(|_| Vec::new());
         }
 
         let has_proof =
@@ -207,7 +207,7 @@ impl Procedure<'_> {
         let unproven = "Quorate cannot tell whether the other members have a complete copy, so \
                         check this first";
         let unproven = (!self.replacement().is_some_and(has_proof)).then(|| unproven.to_owned());
-        let untested = caution.is_none() && self.replacement().is_none_or(|it| it.tested.is_none());
+        let untested = self.replacement().is_none_or(|it| it.tested.is_none());
         let untested = untested
             .then(|| "Quorate has not tested this move for this type of database".to_owned());
         let wide = "Too many nodes reach the old volume to close them all, so evict the new pod \
@@ -215,7 +215,7 @@ impl Procedure<'_> {
         let wide = volumes::home_nodes(self.view, pod).is_none().then(|| wide.to_owned());
         let reasons = [untested, unproven, volumes::unknown_place(self.view, pod), wide];
         let reasons = Vec::from_iter(reasons.into_iter().flatten());
-        (caution.is_some() || !reasons.is_empty()).then_some(reasons)
+        (!reasons.is_empty()).then_some(reasons)
     }
 
     /// Returns the first step, which repeats the safety checks when the commands run. The cluster
@@ -438,13 +438,7 @@ impl Procedure<'_> {
     }
 
     pub(super) fn caution(&self) -> Option<String> {
-        let Replacement { caution, caution_for_first, .. } = self.replacement()?;
-        let is_first = ordinal(&self.member.pod.key.name) == Some(0);
-        let mut texts = Vec::from_iter(caution.iter().cloned());
-        if is_first {
-            texts.extend(caution_for_first.iter().cloned());
-        }
-        Some(texts.join(". ")).filter(|text| !text.is_empty())
+        self.replacement()?.caution_for(&self.member.pod.key.name)
     }
 
     pub(super) fn replacement(&self) -> Option<&Replacement> {

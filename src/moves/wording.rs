@@ -2,7 +2,7 @@
 
 use super::procedure::{Procedure, READY};
 use super::volumes;
-use crate::groups::{Engine, VerifiedBy};
+use crate::groups::VerifiedBy;
 use crate::model::{Str, in_bytes};
 use crate::placement::Gap;
 use crate::safety::{Restriction, keeps_data};
@@ -15,9 +15,6 @@ const COPIED: &str = "all members are ready again and the new one has copied its
 /// The text that is shown instead of commands if a cluster dump lacks the volumes of a member.
 const UNKNOWN_VOLUMES: &str = "the input does not show whether its volumes can be used there. Add \
                                PersistentVolumeClaims and PersistentVolumes to get the commands";
-
-const MANUAL_OF_REDIS_CLUSTER: &str =
-    "https://redis.io/docs/latest/operate/oss_and_stack/management/scaling/";
 
 impl Procedure<'_> {
     /// Summarizes the move in one sentence. `how` says how or when it is made.
@@ -123,13 +120,8 @@ impl Procedure<'_> {
 
     /// The page of the operator's or the engine's manual that has the database's own steps.
     pub(super) fn manual(&self) -> Option<Str> {
-        if self.is_redis_cluster() {
-            return Some(MANUAL_OF_REDIS_CLUSTER.into());
-        }
-        let of_image = || self.member.pod.template.software.as_ref()?.engine();
-        let engine = self.group.definition.terms.engine.and_then(Engine::named).or_else(of_image);
-        let of_engine = engine.and_then(|engine| engine.manual).map(Str::from);
-        self.preset.and_then(|preset| preset.manual.clone()).or(of_engine)
+        let known = self.view.snapshot().groups();
+        known.manual_for_disks(&self.member.pod, &self.group.key, &self.group.definition)
     }
 
     fn target(&self) -> String {

@@ -76,7 +76,9 @@ impl Outage {
         let node = &self.node;
         let has = that_has(pod);
         match (&self.zone, self.absence) {
-            (Some(zone), _) => format!("wait until zone {zone} is back, or add a node there{has}"),
+            (Some(zone), _) => format!(
+                "wait until zone {zone} is back. If only its nodes have failed, replace them"
+            ),
             (_, Absence::Starting) => format!("wait until node {node} has started"),
             (_, Absence::Down) => format!("wait, or bring node {node} back"),
             (_, Absence::Leaving) => {

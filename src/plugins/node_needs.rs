@@ -59,6 +59,19 @@ pub(crate) fn excludes(pod: &PodInfo, key: &str, value: &Str) -> bool {
         || !terms.is_empty() && terms.iter().all(|term| term.match_expressions.iter().any(lacks))
 }
 
+/// The only values of this label that the pod accepts. None if it does not list them.
+pub(crate) fn allowed_values<'a>(pod: &'a PodInfo, key: &str) -> Option<Vec<&'a Str>> {
+    if let Some(only) = pod.spec.node_selector.get(key) {
+        return Some(vec![only]);
+    }
+    let mut values = Vec::new();
+    for term in required_terms(&pod.spec) {
+        let mut rules = term.match_expressions.iter();
+        values.extend(&rules.find(|rule| *rule.key == *key && rule.operator == "In")?.values);
+    }
+    (!values.is_empty()).then_some(values)
+}
+
 fn required_terms(spec: &PodSpec) -> &[NodeSelectorTerm] {
     let affinity = spec.affinity.as_ref();
     let required = affinity.and_then(|it| it.node_affinity.as_ref()?.required.as_ref());

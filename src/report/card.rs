@@ -226,8 +226,9 @@ impl Card {
                 self = all.fold(self, |card, command| card.command(Label::More, line(command)));
             }
         }
-        let manuals = steps.iter().filter_map(|step| step.manual.as_ref()).unique();
-        let manuals = manuals.filter(|_| depth == Depth::Commands).map(ToString::to_string);
+        // The outline of a move leads to its steps, which have the link.
+        let linking = steps.iter().filter(|step| depth == Depth::Commands || !step.is_move());
+        let manuals = linking.filter_map(|step| step.manual.as_deref()).unique().map(str::to_owned);
         self.remarks(Label::Or, &steps, &numbers).line(Label::More, None, manuals.collect())
     }
 

@@ -203,8 +203,8 @@ fn rows<'a>(
     Vec::from_iter(rows.unique_by(|(name, _)| *name)).into_iter()
 }
 
-/// The databases of a map by their ratings. Of those that one failure stops, the one comes first
-/// that the smallest domain stops.
+/// The databases of a map by their ratings. Those without a primary follow those that are down. Of
+/// those that one failure stops, the one comes first that the smallest domain stops.
 pub(super) fn worst_first<'a>(map: &'a Map, health: &MapHealth) -> Vec<&'a Database> {
     let width = |level: &Str| match map.levels.iter().rev().position(|known| known == level) {
         Some(narrower) => narrower + 1,
@@ -214,7 +214,9 @@ pub(super) fn worst_first<'a>(map: &'a Map, health: &MapHealth) -> Vec<&'a Datab
     let mut databases: Vec<&Database> = map.databases.iter().collect();
     databases.sort_by_cached_key(|database| {
         let narrowest = database.stops_without.iter().map(|stopping| width(&stopping.level)).min();
-        (health.rating(map, database), narrowest)
+        let rating = health.rating(map, database);
+        let has_primary = !health.database(&database.name).lacks_primary;
+        (rating != Rating::Down, has_primary, rating, narrowest)
     });
     databases
 }

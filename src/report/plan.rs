@@ -13,6 +13,7 @@ use super::overview::entries;
 use super::screen::{Screen, Tone};
 use super::topic::{Size, grouped, topics};
 use crate::analysis::audit::FindingKind;
+use crate::analysis::gist::Effect;
 use crate::analysis::plan::{Move, Plan, Remaining};
 use crate::analysis::verdict::Verdict;
 use crate::analysis::words::database;
@@ -61,7 +62,8 @@ impl PlanText<'_> {
     /// The text with a line for each move.
     pub(crate) fn outline(&self, health: &[MapHealth; 2], call: &PlanCall) -> String {
         let Plan { moves, remaining, .. } = self.plan;
-        let (outages, others): (Vec<_>, Vec<_>) = remaining.iter().partition(|it| awaits_nodes(it));
+        let (outages, others): (Vec<_>, Vec<_>) =
+            remaining.iter().partition(|it| is_shared_outage(it));
         let mut cards = Vec::from_iter(self.move_cards(Depth::Outline).map(|(_, card)| card));
         cards.extend(self.outage_cards(&outages));
         cards.extend(self.remaining_cards(others, Depth::Outline).map(|(_, card)| card));
@@ -284,8 +286,10 @@ fn is_not_planned(remaining: &Remaining) -> bool {
     remaining.finding.as_ref().is_some_and(|it| it.kind == FindingKind::CopiesOnFewHosts)
 }
 
-/// Whether the return of some nodes would end it.
-fn awaits_nodes(remaining: &Remaining) -> bool {
+/// Whether it lacks a primary, or the return of some nodes would end it.
+fn is_shared_outage(remaining: &Remaining) -> bool {
     let gist = remaining.finding.as_ref().map(|finding| &finding.gist);
-    gist.is_some_and(|gist| gist.effect.is_outage() && !gist.nodes.is_empty())
+    gist.is_some_and(|gist| {
+        gist.effect == Effect::NoWrites || (gist.effect.is_outage() && !gist.nodes.is_empty())
+    })
 }

@@ -1,6 +1,6 @@
 //! The cards about the volumes that members have given up.
 
-use super::card::{self, Card, Depth};
+use super::card::{self, Card};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use crate::analysis::audit::RetainedVolume;
@@ -30,8 +30,7 @@ pub(super) fn retained_text(
             Some(age) => format!("its claim {claim} was deleted {age} ago"),
             None => format!("its claim {claim} was deleted"),
         };
-        let card = Card::new("Retained", Tone::Faint, title).say(Label::Cause, &cause);
-        card.fix(Label::Fix, &volume.steps, Depth::Commands, call)
+        Card::new("Retained", Tone::Faint, title).say(Label::Cause, &cause)
     });
     format!("\n{}{}", screen.wrap("", &total), card::text(&Vec::from_iter(cards), call, screen))
 }

@@ -93,10 +93,11 @@ impl Troubles<'_> {
         let (followers, mut pods): (Vec<_>, Vec<_>) =
             self.pods.iter().partition(|pod| self.only_follows(pod));
         pods.sort_by_key(|pod| rank(pod));
-        // The advice for a node that is down is that of its most urgent pod.
+        // The advice for a node that is down is that of its most urgent pod. A stale replica
+        // keeps its own, which does not start it.
         let mut first_on: BTreeMap<&Str, &Explanation> = BTreeMap::new();
         let entries = pods.into_iter().map(|pod| {
-            let node = if pod.is_stuck() { pod.node.as_ref() } else { None };
+            let node = if pod.is_stuck() && !pod.is_stale { pod.node.as_ref() } else { None };
             entry(pod, node.map_or(pod, |node| first_on.entry(node).or_insert(pod)), call)
         });
         // A pod that has a card of its own leads to its details.
@@ -142,8 +143,12 @@ fn missing_pods(missing: &MissingPods, call: &Invocation) -> Entry {
 /// The entry of `pod`, with the advice for `advised`.
 fn entry(pod: &Explanation, advised: &Explanation, call: &Invocation) -> Entry {
     let change = advised.unblock.first();
-    let node = if pod.is_stuck() { pod.node.clone() } else { None };
+    let node = if pod.is_stuck() && !pod.is_stale { pod.node.clone() } else { None };
     let (effect, cause) = match (&pod.down_zone, pod.down) {
+        // With the cause of the others, it would share their card, which says to bring nodes back.
+        _ if pod.is_stuck() && pod.is_stale => {
+            (Effect::Stuck, "they have to wait for their primaries, which are down too".to_owned())
+        }
         (Some(zone), _) => (Effect::InDownZone, format!("zone {zone} is down")),
         _ if pod.is_stuck() => {
             (Effect::Stuck, "their nodes are not ready, gone, or not in the input".to_owned())
@@ -157,6 +162,7 @@ fn entry(pod: &Explanation, advised: &Explanation, call: &Invocation) -> Entry {
     let commands = String::from_iter(commands.map(ToString::to_string));
     let object = match &node {
         Some(node) => node.to_string(),
+        None if pod.is_stale => name(pod),
         None if steps.iter().any(changes_cluster) => commands,
         None if commands.is_empty() && !steps.is_empty() => summary(&steps),
         None => name(pod),

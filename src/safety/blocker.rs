@@ -1,6 +1,7 @@
 //! What makes a step unsafe or useless.
 
 use super::admission::Refusal;
+use super::kept_volume::KeptVolume;
 use crate::api::gitops::GitOps;
 use crate::model::{PodKey, Str};
 use crate::steps::{Command, Step};
@@ -10,7 +11,6 @@ pub(crate) const WITHOUT_SOURCE: &str =
     "remove dataSource and dataSourceRef from the claim template, so that new volumes start empty";
 const STATE_RULE: &str = "no safe move is known. If the others have all data, state the rule of \
                           the database in a PlacementPolicy, as this command shows";
-const ASK: &str = "add --ask. If the input is a dump, add it to the command that makes the dump";
 const LEAVE_HOST_PATH: &str =
     "if the hostPath has data, copy it to the new host or into a claim. Then move the pod yourself";
 
@@ -87,8 +87,10 @@ pub(crate) enum Blocker {
     Paused(Str),
     #[error("it is not known whether the others can give {pod} a copy of the data: {doubt}")]
     Doubt { pod: Str, database: String, doubt: Str },
-    #[error("no label shows which member is the primary, so {0} may be it")]
-    NoRoles(Str),
+    #[error("{0}")]
+    KeepsVolume(Box<KeptVolume>),
+    #[error("{pod} may have the last good copy of some data: {health}")]
+    Unhealthy { pod: Str, health: &'static str },
     #[error("claim {0} or its volume is not known")]
     UnknownClaim(Str),
     #[error(
@@ -103,9 +105,8 @@ pub(crate) enum Blocker {
     VolumeDeleted(Str),
     #[error("{pod} would get no new volume: {reason}")]
     NoNewVolume { pod: Str, reason: String },
-    /// `set` is the StatefulSet with the template, unless an operator writes that.
     #[error("{sizes}, which may be too small for the data")]
-    SmallerClaim { sizes: String, set: Option<Str> },
+    SmallerClaim { sizes: String, remedy: String },
     #[error("{pod} has lost the volume of claim {claim}, but its other claims still have data")]
     PartlyLost { pod: Str, claim: Str },
     #[error("{tool} would revert a change of {object}")]
@@ -157,7 +158,8 @@ impl Blocker {
             }
             Self::NotCollected(_) => Step::manual("wait about a minute"),
             Self::NoPrimary(_) => Step::manual("wait for the failover, or add --ask"),
-            Self::NoRoles(_) => Step::manual(ASK),
+            Self::KeepsVolume(kept) => kept.remedy(None),
+            Self::Unhealthy { .. } => Step::manual("wait until the database is healthy"),
             Self::TooManyLost(_) => Step::manual("bring a host back, or restore a backup"),
             Self::NotAsked(_) => Step::manual("add --ask, and make sure that all others answer"),
             Self::NoProcedure { pod, .. } => Step::inspect(
@@ -173,7 +175,7 @@ impl Blocker {
             Self::SharedClaim { pod, .. } => Step::manual(format!("end or delete pod {pod}")),
             Self::VolumeDeleted(_) => Step::manual("back up the data of this volume"),
             Self::NoNewVolume { .. } => Step::manual("correct the claim template or the class"),
-            Self::SmallerClaim { set, .. } => Step::manual(how_to_enlarge(set.as_ref())),
+            Self::SmallerClaim { remedy, .. } => Step::manual(remedy),
             Self::PartlyLost { .. } => {
                 Step::manual("bring the host back, or replace all its claims yourself")
             }
@@ -182,13 +184,4 @@ impl Blocker {
             Self::NoNode(_) | Self::NoBetterPlace(_) => Step::manual("add a node that it fits on"),
         }
     }
-}
-
-/// The claim templates of a StatefulSet cannot be edited.
-fn how_to_enlarge(set: Option<&Str>) -> String {
-    let Some(set) = set else { return "raise the size in the custom resource".to_owned() };
-    format!(
-        "enlarge the template: delete StatefulSet {set} with --cascade=orphan, which keeps its \
-         pods and claims, and create it again with the size of the claim"
-    )
 }

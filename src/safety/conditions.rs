@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::blocker::Blocker;
 use super::lost::is_lost;
 use crate::api::PodSpec;
-use crate::groups::Primary;
+use crate::groups::{Applies, Primary, Rule};
 use crate::model::{CLOSED_KEY, CORDONED, NO_SCHEDULE, Str, Taint, first_untolerated};
 use crate::placement::{FailureDomains, Gap, GroupStanding, Health, Serves, State};
 use crate::snapshot::volumes::VolumeSource;
@@ -219,6 +219,32 @@ pub(super) fn data_is_spare(
         .filter_map(|claim| volumes.volume(&claim?.volume))
         .any(|volume| view.nodes_reaching(volume).is_subset(view.nodes().not_ready()));
     if is_away { Err(Blocker::VolumeAway(name)) } else { Ok(()) }
+}
+
+/// Whether another member is ready, and is the primary: by a live source, or because it always is.
+pub(super) fn has_other_primary(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    pod: &PodInfo,
+    groups: &[GroupStanding<'_>],
+) -> bool {
+    let works = |member: &Member| {
+        member.pod.uid != pod.uid && Health::of(view, &member.pod, member.node).is_ready()
+    };
+    let is_fixed = |group: &&GroupStanding<'_>| {
+        group.definition.terms.applies == Applies::WithoutFailover
+            && !group.definition.rule_is_guess
+    };
+    groups.iter().any(|group| {
+        let database = database_of(view, domains, &group.key.namespace, &group.key.cluster);
+        let live = group.pods.voters().filter(|member| member.membership.primary == Primary::Live);
+        let mut fixed = database.iter().filter(is_fixed).flat_map(|group| group.pods.voters());
+        let live: Vec<&Member> = live.filter(|member| works(member)).collect();
+        // Of two primaries, one has a label that is out of date.
+        let is_ambiguous =
+            matches!(group.definition.rule, Rule::Promotion | Rule::Majority) && live.len() > 1;
+        !is_ambiguous && (!live.is_empty() || fixed.any(works))
+    })
 }
 
 /// The nodes to which a move can count as better: they work, and have each label of a failure

@@ -8,6 +8,7 @@ use super::conditions::{
     all_members_work, data_is_spare, database_of, drivers_of, gets_no_clone, groups_of,
     has_drivers, is_recreated, keeps_claims, serves_without, sharers_of_disks,
 };
+use super::intact::may_give_up_volume;
 use super::new_claims::can_take_data;
 use super::restrictions::{Restriction, restrictions};
 use crate::model::{PodKey, Str};
@@ -70,6 +71,10 @@ impl Departure<'_> {
         let groups = groups_of(view, domains, pod);
         let has_node = !pod.node_name.is_empty() || view.snapshot().node_of(&pod.uid).is_some();
         let check = || {
+            // This comes first: nothing else is worth mending for a move that is never offered.
+            if new_volumes {
+                may_give_up_volume(view, domains, pod, &groups)?;
+            }
             if has_node {
                 self.may_restart(&groups, target)?;
             }

@@ -1,29 +1,25 @@
 //! The permission to give up the data of a member, and the only commands that delete a claim or
-//! change a volume.
+//! retain a volume.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
-use itertools::Itertools;
 use serde_json::json;
 
 use super::blocker::Blocker;
-use super::conditions::{data_is_spare, database_of, groups_of};
+use super::conditions::{data_is_spare, groups_of, has_other_primary};
+use super::intact::may_give_up_volume;
 use super::lost::{absence_guards, is_gone, is_lost};
 use super::new_claims::can_take_data;
 use super::restrictions::{is_operator_paused, restart_of};
 use crate::api::OwnerReference;
-use crate::groups::{Applies, Primary, Restart, Rule};
-use crate::model::{PodKey, Str, later};
-use crate::placement::{FailureDomains, GroupStanding, Health};
-use crate::snapshot::volumes::{ClaimInfo, VolumeInfo, VolumeSource};
-use crate::snapshot::{Member, PodInfo, View};
+use crate::groups::{Primary, Restart, Rule};
+use crate::model::{PodKey, Str};
+use crate::placement::{FailureDomains, Gap, GroupStanding};
+use crate::snapshot::volumes::ClaimInfo;
+use crate::snapshot::{PodInfo, View};
 use crate::steps::{Command, Permission, WAIT_MAX};
 
 const POLICY: &str = "persistentVolumeReclaimPolicy";
-/// If a database is deleted and created again, a new claim can be this much older than the release
-/// of an old volume, whose pod first has to end.
-const RELEASE_DELAY_MAX: Duration = Duration::from_secs(60);
 
 /// The claims of one member that may be deleted. Only this file creates it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,33 +38,7 @@ pub(crate) struct OwnClaim {
     has_volume: bool,
 }
 
-/// A retained volume whose data the database no longer needs.
-pub(crate) struct SpareVolume {
-    name: Str,
-    uid: Str,
-    /// They fail unless all members are ready.
-    guards: Vec<Command>,
-}
-
-/// Why a retained volume has to stay. It is displayed as a clause.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum Needed {
-    #[error("only its name suggests that this claim was a member's")]
-    MayBeForeign,
-    #[error("the database does not serve with all its members")]
-    Unhealthy,
-    #[error("it is not known whether the other members have all the data")]
-    NoCopies,
-    #[error("no other member is known to have had its claim before the move")]
-    NoOlderClaim,
-    #[error("another volume has the same disk")]
-    SharedDisk,
-    #[error("no driver deletes it, or a GitOps tool owns it")]
-    NotDeletable,
-}
-
 impl Permission for Grant {}
-impl Permission for SpareVolume {}
 impl Permission for OwnClaim {}
 
 impl Grant {
@@ -80,6 +50,7 @@ impl Grant {
     ) -> Result<Self, Blocker> {
         let is_lost = is_lost(view, pod);
         let groups = groups_of(view, domains, pod);
+        may_give_up_volume(view, domains, pod, &groups)?;
         others_can_give_data(view, domains, pod, &groups).map_err(|blocker| match blocker {
             Blocker::Stops { pod, .. } if is_lost => Blocker::TooManyLost(pod),
             other => other,
@@ -114,67 +85,6 @@ impl Grant {
 
         let guards = guards.into_values().chain(role_guards(&groups)).collect();
         Ok(Self { namespace: pod.key.namespace.clone(), claims, guards })
-    }
-
-    /// The permission to delete a volume that a member of this group has given up. `successor` is
-    /// the member that has a claim of the same name now.
-    pub(crate) fn of_retained(
-        view: &View<'_>,
-        domains: &FailureDomains,
-        group: &GroupStanding<'_>,
-        volume: &VolumeInfo,
-        successor: Option<&PodInfo>,
-    ) -> Result<SpareVolume, Needed> {
-        let parts = database_of(view, domains, &group.key.namespace, &group.key.cluster);
-        let members = || parts.iter().flat_map(|part| part.pods.voters());
-        let is_whole =
-            |part: &GroupStanding<'_>| part.placed >= part.size && part.serves().is_yes();
-        let is_ready = |it: &Member| Health::of(view, &it.pod, it.node).is_ready();
-        if !parts.iter().all(is_whole) || !members().all(is_ready) {
-            return Err(Needed::Unhealthy);
-        }
-
-        // Without a successor, the claims of one replica stand for those of the former member.
-        let is_spare = |pod: &PodInfo| {
-            let groups = groups_of(view, domains, pod);
-            let result = others_can_give_data(view, domains, pod, &groups);
-            groups.iter().all(|group| group.gaps.is_empty() && group.is_tolerant())
-                && matches!(result, Ok(()) | Err(Blocker::Primary(_)))
-        };
-        let has_copies = match successor {
-            Some(pod) => is_spare(pod),
-            None => group.pods.voters().any(|member| is_spare(&member.pod)),
-        };
-        if !has_copies {
-            return Err(Needed::NoCopies);
-        }
-
-        // If all claims are newer, the database may have started empty, or from an old backup.
-        let volumes = view.volumes().shown();
-        let others = group.pods.voters().map(|member| &member.pod);
-        let others = others.filter(|pod| successor.is_none_or(|own| own.uid != pod.uid));
-        let names = others.flat_map(|pod| view.snapshot().own_claims(pod));
-        let in_namespace = |name: &Str| PodKey::new(group.key.namespace.clone(), name.clone());
-        let mut created = names.filter_map(|name| volumes.claim(&in_namespace(name))?.created);
-        if !created.any(|time| Some(later(time, RELEASE_DELAY_MAX)) < volume.phase_since) {
-            return Err(Needed::NoOlderClaim);
-        }
-
-        let is_same =
-            |other: &VolumeInfo| other.name != volume.name && other.source == volume.source;
-        if volume.source != VolumeSource::Other && volumes.iter().any(is_same) {
-            return Err(Needed::SharedDisk);
-        }
-        let has_driver = volumes.class(&volume.class).is_some_and(|class| class.creates_volumes());
-        if !has_driver || view.snapshot().gitops_volumes.contains_key(&volume.name) {
-            return Err(Needed::NotDeletable);
-        }
-
-        let guards = members().flat_map(|member| member.pod.guards());
-        let mut guards = Vec::from_iter(guards.unique_by(ToString::to_string));
-        let names = BTreeSet::from_iter(members().map(|member| &member.pod.key.name));
-        guards.extend(Command::are_ready(&group.key.namespace, names));
-        Ok(SpareVolume { name: volume.name.clone(), uid: volume.uid.clone(), guards })
     }
 
     pub(crate) fn claims(&self) -> impl Iterator<Item = &PodKey> {
@@ -223,19 +133,6 @@ impl Grant {
     pub(crate) fn add_claims(&self, command: Command) -> Command {
         let claims = self.claims().map(|claim| format!("pvc/{}", claim.name));
         command.operands(claims).permitted_by(self)
-    }
-}
-
-impl SpareVolume {
-    /// Lets the driver delete the disk. Deleting only the object would leave the disk behind.
-    pub(crate) fn free(&self) -> Vec<Command> {
-        let patch = json!([
-            {"op": "test", "path": "/metadata/uid", "value": self.uid},
-            {"op": "test", "path": "/status/phase", "value": "Released"},
-            {"op": "add", "path": format!("/spec/{POLICY}"), "value": "Delete"},
-        ]);
-        let command = Command::kubectl("patch").object("pv", &self.name).permitted_by(self);
-        [self.guards.clone(), vec![command.flag("--type", "json").flag("--patch", patch)]].concat()
     }
 }
 
@@ -308,19 +205,15 @@ fn others_can_give_data(
             doubt: doubt.clone(),
         });
     }
-    let needs_primary = groups.iter().any(|group| must_show_primary(pod, group));
+    let is_intact = !is_lost(view, pod);
+    for gap in groups.iter().flat_map(|group| &group.gaps) {
+        if is_intact && let Gap::Health(health) = gap {
+            return Err(Blocker::Unhealthy { pod: name(), health: health.meaning() });
+        }
+    }
+    let needs_primary = groups.iter().any(|group| must_show_primary(pod, group, is_intact));
     if needs_primary && !has_other_primary(view, domains, pod, groups) {
-        let is_silent = |group: &GroupStanding<'_>| {
-            let mut voters = group.pods.voters();
-            group.placed == group.size
-                && group.availability.down.is_empty()
-                && voters.all(|member| member.membership.primary != Primary::Live)
-        };
-        return Err(if groups.iter().all(is_silent) {
-            Blocker::NoRoles(name())
-        } else {
-            Blocker::NoPrimary(name())
-        });
+        return Err(Blocker::NoPrimary(name()));
     }
     Ok(())
 }
@@ -340,37 +233,15 @@ fn has_successor(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocker> {
     can_take_data(view, pod)
 }
 
-/// A majority elects its leader by itself, and some databases have none. If the members have labels
-/// for their roles, these have to show one in any case.
-fn must_show_primary(pod: &PodInfo, group: &GroupStanding<'_>) -> bool {
+/// A majority elects its leader by itself, but an intact member may be that leader, and have writes
+/// that the others lack. If the members have labels for their roles, these have to show a primary
+/// in any case.
+fn must_show_primary(pod: &PodInfo, group: &GroupStanding<'_>, is_intact: bool) -> bool {
     let has_label = |key| group.pods.voters().any(|member| member.pod.labels.contains_key(key));
-    (group.definition.rule == Rule::Promotion && restart_of(pod, group) != Restart::Harmless)
+    let restart = restart_of(pod, group);
+    (group.definition.rule == Rule::Promotion && restart != Restart::Harmless)
+        || (is_intact && restart == Restart::Primary)
         || group.definition.role.as_ref().is_some_and(|role| has_label(&role.key))
-}
-
-/// Whether another member is ready, and is the primary: by a live source, or because it always is.
-fn has_other_primary(
-    view: &View<'_>,
-    domains: &FailureDomains,
-    pod: &PodInfo,
-    groups: &[GroupStanding<'_>],
-) -> bool {
-    let works = |member: &Member| {
-        member.pod.uid != pod.uid && Health::of(view, &member.pod, member.node).is_ready()
-    };
-    let is_fixed = |group: &&GroupStanding<'_>| {
-        group.definition.terms.applies == Applies::WithoutFailover
-            && !group.definition.rule_is_guess
-    };
-    groups.iter().any(|group| {
-        let database = database_of(view, domains, &group.key.namespace, &group.key.cluster);
-        let live = group.pods.voters().filter(|member| member.membership.primary == Primary::Live);
-        let mut fixed = database.iter().filter(is_fixed).flat_map(|group| group.pods.voters());
-        let live: Vec<&Member> = live.filter(|member| works(member)).collect();
-        // Of two primaries, one has a label that is out of date.
-        let is_ambiguous = group.definition.rule == Rule::Promotion && live.len() > 1;
-        !is_ambiguous && (!live.is_empty() || fixed.any(works))
-    })
 }
 
 /// The commands that fail unless the primaries still have their labels.

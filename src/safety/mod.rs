@@ -11,6 +11,8 @@ mod departure;
 mod exposure;
 mod grant;
 mod guard;
+mod intact;
+mod kept_volume;
 mod ledger;
 mod lost;
 mod new_claims;
@@ -27,7 +29,7 @@ pub(crate) use self::conditions::{
 };
 pub(crate) use self::departure::{Clearance, Departure, Verdict, is_displaceable};
 pub(crate) use self::exposure::{Crowding, Exposure, piles_up};
-pub(crate) use self::grant::{Grant, Needed, OwnClaim, SpareVolume};
+pub(crate) use self::grant::{Grant, OwnClaim};
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::guard::needed_members;
 pub(crate) use self::guard::{EvictionRequest, GUARD_LABEL, is_guarded, rule_on_eviction};

@@ -6,7 +6,7 @@
 use super::blocker::Blocker;
 use crate::model::{PodKey, Quantity};
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
-use crate::snapshot::{PodInfo, View};
+use crate::snapshot::{PodInfo, SetOwner, View};
 
 /// Drivers round a request up to whole GiB, and disks of one model differ by some bytes.
 const ROUNDING: i64 = 1 << 30;
@@ -26,10 +26,7 @@ pub(crate) fn can_take_data(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocke
             gets.canonical()
         );
         if gets < has {
-            let owners = view.snapshot().groups().owners(pod);
-            let operator = owners.iter().any(|owner| owner.is_custom());
-            let set = if operator { None } else { pod.stateful_set().cloned() };
-            return Err(Blocker::SmallerClaim { sizes, set });
+            return Err(Blocker::SmallerClaim { sizes, remedy: how_to_enlarge(view, pod) });
         }
         if gets > has && !has_room(view, &new, gets) {
             let reason = format!("{sizes}, which fits on no node");
@@ -37,6 +34,21 @@ pub(crate) fn can_take_data(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocke
         }
     }
     Ok(())
+}
+
+/// The claim templates of a StatefulSet cannot be edited.
+fn how_to_enlarge(view: &View<'_>, pod: &PodInfo) -> String {
+    match (pod.stateful_set(), view.owner_of_set(pod)) {
+        (Some(set), None) => format!(
+            "enlarge the template: delete StatefulSet {set} with --cascade=orphan, which keeps its \
+             pods and claims, and create it again with the size of the claim"
+        ),
+        (Some(set), Some(SetOwner::GitOps(tool))) => format!(
+            "enlarge the template in Git. Kubernetes cannot change it, so read in the manual of \
+             {tool} how to replace StatefulSet {set} and keep its pods and claims"
+        ),
+        _ => "raise the size in the custom resource".to_owned(),
+    }
 }
 
 /// The size of a volume that is larger than its claim, if the new one may be smaller.

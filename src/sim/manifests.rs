@@ -12,6 +12,7 @@ use crate::api::{self, Object, Objects};
 use crate::framework::Registry;
 use crate::model::{Labels, PodKey, Selector, Str};
 use crate::offline::expand::{bind_named, missing_pods};
+use crate::scheduler::topology;
 use crate::snapshot::{PodInfo, Snapshot};
 
 /// Adds the workloads of `rendered` to a cluster, in place of those with the same names. Returns
@@ -97,7 +98,8 @@ fn schedule(
     } else {
         objects.pods.sort_by_key(|pod| Reverse(pod.priority()));
     }
-    place_worst_case(frameworks.schedulers(), &mut snapshot, &mut objects.pods);
+    let topology = topology(&settings.as_written()?)?;
+    place_worst_case(frameworks.schedulers(), &topology, &mut snapshot, &mut objects.pods);
     Ok(objects.pods.into_iter().map(|pod| (pod.key(), pod.spec.node_name)).collect())
 }
 

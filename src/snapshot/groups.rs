@@ -8,6 +8,7 @@ mod families;
 mod group;
 mod growth;
 mod installation;
+mod manuals;
 mod overruled;
 mod peers;
 mod relations;

@@ -3,7 +3,7 @@
 
 use std::fmt::Display;
 
-use super::{PodInfo, Snapshot};
+use super::{PodInfo, Snapshot, View};
 use crate::api::gitops::GitOps;
 use crate::api::meta::is_custom;
 use crate::api::{ObjectMeta, Objects};
@@ -19,6 +19,28 @@ pub(crate) struct Identity {
     pub generation: i64,
     pub gitops: Option<GitOps>,
     pub is_deleted: bool,
+}
+
+/// What would create a StatefulSet again in its old form if a person deleted it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SetOwner {
+    Operator,
+    GitOps(GitOps),
+}
+
+impl View<'_> {
+    /// None if only people manage the StatefulSet of the pod.
+    pub(crate) fn owner_of_set(&self, pod: &PodInfo) -> Option<SetOwner> {
+        let snapshot = self.snapshot();
+        let memberships = self.memberships(pod);
+        let mut presets = memberships.iter().filter_map(|it| it.definition.packaging.as_ref());
+        let owners = snapshot.groups().owners(pod);
+        if owners.iter().any(|owner| owner.is_custom()) || presets.any(|it| it.has_operator) {
+            return Some(SetOwner::Operator);
+        }
+        let set = PodKey::new(pod.key.namespace.clone(), pod.stateful_set()?.clone());
+        snapshot.identity("apps", "StatefulSet", &set).gitops.map(SetOwner::GitOps)
+    }
 }
 
 impl Identity {

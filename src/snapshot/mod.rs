@@ -67,7 +67,7 @@ pub(crate) use groups::{
     AbsentMembers, CREATED_TOGETHER, Consensus, Groups, Overruled, SetUp, SizeSource,
 };
 pub use groups::{Group, Member};
-pub(crate) use identity::Identity;
+pub(crate) use identity::{Identity, SetOwner};
 pub(crate) use matches::{NodeCounts, PodCount, PodQuery};
 pub(crate) use mobility::{Mobility, replicates};
 pub use node_info::NodeInfo;

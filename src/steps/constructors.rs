@@ -5,7 +5,7 @@ use std::fmt::Display;
 use serde_json::json;
 
 use super::{Action, Closing, Command, Step, url_segment};
-use crate::model::{CLOSED_KEY, NO_SCHEDULE, PodKey, Str};
+use crate::model::{NO_SCHEDULE, PodKey, Str};
 
 /// How long a command waits. A member may have to copy its data in this time.
 pub(crate) const WAIT_MAX: &str = "60m";
@@ -56,12 +56,12 @@ impl Step {
         )
     }
 
-    /// The steps that taint nodes and remove the taint.
-    pub(crate) fn taint(nodes: &[Str]) -> [Self; 2] {
+    /// The steps that give nodes a taint with this key, and remove it.
+    pub(crate) fn taint(nodes: &[Str], key: &Str) -> [Self; 2] {
         let command = Command::kubectl("taint nodes").operands(nodes);
-        let taint = format!("{CLOSED_KEY}:{NO_SCHEDULE}");
+        let taint = format!("{key}:{NO_SCHEDULE}");
         Self::closing(
-            Closing::Taint,
+            Closing::Taint(key.clone()),
             nodes,
             (format!("taint {}", nodes.join(" ")), command.clone().operand(&taint)),
             ("remove the taint".to_owned(), command.operand(format_args!("{taint}-"))),
@@ -76,8 +76,11 @@ impl Step {
     ) -> [Self; 2] {
         let undo = Some(open.1.clone());
         let step = |(text, command): (String, Command), remove: bool| {
-            Self::new(Action::Taint { nodes: nodes.to_vec(), remove, closing }, text)
-                .with([command])
+            Self::new(
+                Action::Taint { nodes: nodes.to_vec(), remove, closing: closing.clone() },
+                text,
+            )
+            .with([command])
         };
         [Self { undo, ..step(close, false) }, step(open, true)]
     }

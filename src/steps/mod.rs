@@ -147,11 +147,11 @@ pub enum Action {
 }
 
 /// How new pods are kept off a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Closing {
     Cordon,
-    /// Quorate's own taint, to which no operator reacts.
-    Taint,
+    /// Quorate's own taint, to which no operator reacts, with its key.
+    Taint(Str),
 }
 
 impl Step {

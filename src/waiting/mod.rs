@@ -29,7 +29,7 @@ use self::start::Start;
 pub(crate) use self::words::in_words;
 use crate::api::wait::{NodeRefusal, WaitRecord};
 use crate::framework::Framework;
-use crate::model::{CLOSED_KEY, Str};
+use crate::model::{Str, Taint};
 use crate::placement::FailureDomains;
 pub(crate) use crate::plugins::new_members::{may_have_run, new_until};
 use crate::plugins::usable::new_claims;
@@ -163,7 +163,7 @@ impl<'a> Question<'a> {
                 .any(|it| it.is_retained)
                 && need::database_has_data(pod, view)
         };
-        info.taints.iter().any(|taint| taint.key == CLOSED_KEY)
+        info.taints.iter().any(Taint::is_closing)
             && (self.left_node().is_some_and(|name| *name != info.name) || has_left_volume())
     }
 

@@ -65,6 +65,7 @@ mod faults;
 mod fix;
 mod free_text;
 mod gallery;
+mod harm;
 #[cfg(feature = "kubernetes")]
 mod holds;
 #[cfg(all(feature = "kubernetes", target_os = "linux"))]

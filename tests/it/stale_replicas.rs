@@ -150,15 +150,15 @@ fn a_pending_member_is_told_to_uncordon_the_node_that_it_holds() {
 }
 
 #[test]
-fn the_primary_comes_first_and_each_way_to_start_its_replica_has_a_risk() {
+fn the_primary_comes_first_and_its_replica_has_only_the_risk() {
     let dump = case("pending-replica");
     let why = dump.json("why");
     assert_eq!([&why["pods"][0]["pod"], &why["pods"][1]["pod"]], ["carts-2", "carts-1"]);
     for change in why["pods"][1]["unblock"].as_array().unwrap() {
         assert!(change["warning"].as_str().unwrap().contains(RISK), "{change}");
     }
-    dump.ask("why db/carts-1").says("Fix: First bring back the primary carts-2. Or: Uncordon");
-    dump.ask("audit").says("1. Wait for a1 to return");
+    dump.ask("why db/carts-1").says("Fix: First bring back the primary carts-2").omits("uncordon");
+    dump.ask("audit").says("First bring back the primary carts-2");
     dump.ask("what-if upgrade").says(RISK).omits("First uncordon");
 }
 

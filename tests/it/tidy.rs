@@ -208,6 +208,20 @@ fn only_the_grant_permits_a_command_to_delete_a_claim() {
 }
 
 #[test]
+fn advice_uses_the_declared_levels() {
+    let defaults = ["Topology::default", "TopologyMemo::default"];
+    let mut wrong = Vec::new();
+    for source in sources().iter().filter(|source| source.module == "analysis") {
+        for (number, line) in source.code_lines() {
+            if defaults.iter().any(|default| line.contains(default)) {
+                wrong.push(format!("{}:{number}: take the topology", source.path.display()));
+            }
+        }
+    }
+    report(&wrong);
+}
+
+#[test]
 fn no_program_of_a_test_inherits_the_clusters_of_the_developer() {
     let is_test = |path: &Path| path.starts_with("tests") || path.starts_with("benches");
     let mut wrong = Vec::new();

@@ -65,7 +65,7 @@ impl<'a> Findings<'a> {
     pub(super) fn new(question: &AuditQuestion<'a>, domains: &'a FailureDomains) -> Self {
         let view = question.view;
         let remedies = Remedies::of(question, view.snapshot());
-        let replay = Replay::new(view, question.schedulers, question.pods).with_domains(domains);
+        let replay = Replay::new(view, question.schedulers, question.pods, question.topology);
         let mut findings = Self {
             remedies,
             replay,

@@ -97,7 +97,8 @@ pub(crate) fn add_fragile(question: &AuditQuestion<'_>, map: &Map, report: &mut 
     let view = question.view;
     let domains = FailureDomains::of(view, question.topology);
     let groups = ClusterStanding::of_namespace(view, &domains, question.namespace).groups;
-    Remedies::new(question.presets, question.pods, view.snapshot()).locate(&groups, &mut findings);
+    Remedies::new(question.presets, question.pods, view.snapshot(), &domains)
+        .locate(&groups, &mut findings);
     report.accepted.extend(question.accepted.take(
         view.snapshot(),
         &groups,

@@ -28,7 +28,10 @@ pub(super) fn of_group(view: &View<'_>, group: &GroupStanding<'_>, gap: &Gap) ->
     // Most gaps only mean that the input lacks a fact. `NoPrimary`, `NoOperator` and `DataLocation`
     // are real risks in the cluster, so they get a higher severity.
     let severity = match gap {
-        Gap::NoPrimary | Gap::NoOperator | Gap::Health(IllHealth::Red) => Severity::High,
+        Gap::NoPrimary | Gap::NoOperator if group.gaps.contains(&Gap::NoPrimary) => {
+            Severity::Critical
+        }
+        Gap::NoOperator | Gap::Health(IllHealth::Red) => Severity::High,
         Gap::Health(_) => Severity::Medium,
         Gap::DataLocation | Gap::NoPod(_) | Gap::FirstVolume | Gap::Shortfall(_) => {
             Severity::Medium

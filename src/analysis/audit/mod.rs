@@ -88,9 +88,7 @@ use super::words;
 use crate::api::{Pod, PodDisruptionBudget};
 use crate::groups::Preset;
 use crate::moves::Schedulers;
-use crate::placement::{
-    ClusterStanding, FailureDomains, GroupStanding, MapHealth, Topology, TopologyMemo,
-};
+use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, MapHealth, Topology};
 use crate::snapshot::View;
 
 /// The input of an audit: the cluster, and the options that the user has chosen.
@@ -158,11 +156,10 @@ pub(crate) fn audit_for(
     if question.budgets.is_some() {
         evictions::add_findings(&budgets, groups, &mut findings);
     }
-    let replay = Replay::new(view, question.schedulers, question.pods).with_domains(&domains);
+    let replay = Replay::new(view, question.schedulers, question.pods, question.topology);
     let apart = |name| autoscaled::finding(question, findings.remedies(), &replay, groups, name);
     focus.and_then(apart).into_iter().for_each(|one| findings.add(one));
-    let topology = TopologyMemo::new(question.topology.clone());
-    let drains = Drains::new(replay.scheduling(&topology), &budgets);
+    let drains = Drains::new(replay.scheduling(), &budgets);
     let (blocked, drains_left_out) = blocked_nodes::blocked(&drains, question.namespace);
     incomplete::of_drains(drains_left_out).into_iter().for_each(|finding| findings.add(finding));
     let of_drains = blocked_nodes::findings(&blocked, &budgets, groups, findings.remedies());
@@ -181,7 +178,7 @@ pub(crate) fn audit_for(
         drains: blocked.into_iter().map(|one| one.drain).collect(),
         drains_left_out,
         groups: reports,
-        retained_volumes: retained::volumes(view, &domains, groups),
+        retained_volumes: retained::volumes(view, groups),
         levels: domains.levels.iter().map(ClusterLevel::of).collect(),
         domains: declared,
         pairs,

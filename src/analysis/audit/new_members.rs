@@ -6,7 +6,7 @@ use super::report::Remedy;
 use super::words;
 use crate::config::notices::PROTECTING_PLUGIN;
 use crate::moves::Growth;
-use crate::placement::{FailureDomains, GroupStanding, HOST, UnitKind};
+use crate::placement::{GroupStanding, HOST, UnitKind};
 use crate::safety::obeys_closing;
 use crate::snapshot::{Member, PodInfo};
 use crate::steps::{Action, Brief, Command, Label, Step};
@@ -29,7 +29,7 @@ impl Remedies<'_> {
         resize: &Resize<'_>,
         remedy: Remedy,
     ) -> Remedy {
-        let Some((schedulers, topology)) = self.placing else { return remedy };
+        let Some(schedulers) = self.schedulers else { return remedy };
         let Some(model) = group.pods.voters().find(|it| it.pod.has_claims()) else { return remedy };
         let Some(object) = self.pods.get(&model.pod.uid) else { return remedy };
         let view = self.snapshot.view();
@@ -41,7 +41,7 @@ impl Remedies<'_> {
             return remedy;
         }
 
-        let domains = &FailureDomains::of(&view, topology);
+        let domains = &self.domains;
         let mut next = self.snapshot.next_pod(object);
         next.metadata.uid = format!("{}-sibling", model.pod.uid).into();
         let (pod, view) = &view.with_new_volumes(PodInfo::of_object(&next));

@@ -11,10 +11,10 @@ use crate::api::is_default_scheduler;
 use crate::framework::{Code, UNSUPPORTED_FIELDS};
 use crate::model::{Str, all_of, counted};
 use crate::moves::{Members, crowded_members};
-use crate::placement::{GroupStanding, ZONE};
+use crate::placement::{FailureDomains, GroupStanding, HOST, REGION, ZONE};
 use crate::plugins::node_needs::{excludes, that_has};
 use crate::safety::{Blocker, can_take_data, targets_of};
-use crate::snapshot::{NodeSet, Overlay, PodInfo, View};
+use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 use crate::steps::{Command, Label, Step};
 
 /// The most reasons for refused nodes that a message lists.
@@ -28,9 +28,15 @@ const DISPLACED_NAMED_MAX: usize = 3;
 pub(crate) struct Obstacle {
     pub because: String,
     pub remedy: Box<Step>,
+    /// Whether the remedy is the move itself, which a person makes without Quorate's steps.
+    pub is_left_to_manual: bool,
 }
 
 impl Obstacle {
+    pub(crate) fn new(because: String, remedy: Step) -> Self {
+        Self { because, remedy: remedy.into(), is_left_to_manual: false }
+    }
+
     /// Explains why the search for moves has left too many members of this group in one domain.
     /// Returns None if no domain has too many, or if the pod that would replace the member to move
     /// is not known.
@@ -64,6 +70,14 @@ impl Obstacle {
             _ => matches!(it, Blocker::NoDriver { .. }),
         };
         Some(match verdict {
+            Err(Blocker::KeepsVolume(kept)) => {
+                let place = place_to_fill(group, domains, &open);
+                let because = format!("a move needs a new volume, but {kept}");
+                Self {
+                    is_left_to_manual: true,
+                    ..Self::new(because, kept.remedy(place.as_deref()))
+                }
+            }
             Err(blocker) if has_room || is_about_pod(&blocker) => blocker.into(),
             _ if new_volumes && let Err(blocker) = can_take_data(view, &member.pod) => {
                 blocker.into()
@@ -86,7 +100,7 @@ impl Obstacle {
                 return Blocker::Devices(name.clone()).into();
             }
             let because = format!("{name} fits on no node: {}", status.message());
-            return Self { because, remedy: Step::manual("repair this first").into() };
+            return Self::new(because, Step::manual("repair this first"));
         }
         let mut ready = wanted.clone();
         ready.difference_with(view.nodes().not_ready());
@@ -119,7 +133,7 @@ impl Obstacle {
         } else {
             format!("{name} fits on no safer node: {}", reasons.join(", "))
         };
-        Self { because, remedy: make_room(replay, pod, view, wanted, &occupied).into() }
+        Self::new(because, make_room(replay, pod, view, wanted, &occupied))
     }
 
     /// Explains why `pod` does not move, although it fits on one of the `wanted` nodes.
@@ -127,17 +141,17 @@ impl Obstacle {
         let name = &pod.key.name;
         if replay.schedulers.steer(pod, view, wanted, &NodeSet::default()).is_none() {
             let remedy = "give the members a spread constraint, or let Quorate place them";
-            return Self {
-                because: format!("its scheduler would place {name} on a node that does not help"),
-                remedy: Step::manual(remedy).into(),
-            };
+            return Self::new(
+                format!("its scheduler would place {name} on a node that does not help"),
+                Step::manual(remedy),
+            );
         }
         let remedy = match view.nodes().not_ready().is_empty() {
             true => "add a node in another failure domain",
             false => "wait until all nodes are ready again",
         };
         let because = format!("no move of {name} to a working node would make it safer");
-        Self { because, remedy: Step::manual(remedy).into() }
+        Self::new(because, Step::manual(remedy))
     }
 
     /// Converts the obstacle into one step of advice, whose text has both the remedy and the cause.
@@ -149,8 +163,24 @@ impl Obstacle {
 
 impl From<Blocker> for Obstacle {
     fn from(blocker: Blocker) -> Self {
-        Self { because: blocker.to_string(), remedy: blocker.remedy().into() }
+        Self::new(blocker.to_string(), blocker.remedy())
     }
+}
+
+/// The domains of these nodes at the widest level whose failure a move would let the group survive,
+/// such as `in zone c`.
+fn place_to_fill(
+    group: &GroupStanding<'_>,
+    domains: &FailureDomains,
+    nodes: &NodeSet,
+) -> Option<String> {
+    let crowded = group.spread_levels().find(|it| it.quota.feasible && !it.lost_by.is_empty())?;
+    let level = domains.level(&crowded.key)?;
+    let names = nodes.iter().filter_map(|node| level.column.value(level.domain(node)?));
+    let names = BTreeSet::from_iter(names);
+    names.first()?;
+    let at = if level.key == HOST { "on" } else { "in" };
+    Some(format!("{at} {} {}", words::level(&level.key), words::any_of(names)))
 }
 
 /// Returns advice on how to make room for the pod on the `wanted` nodes. `occupied` are the wanted
@@ -163,37 +193,47 @@ fn make_room(
     occupied: &NodeSet,
 ) -> Step {
     let nodes = view.nodes();
-    let column = view.topology(&ZONE.into());
-    let zones =
-        column.domains().filter(|zone| column.nodes(*zone).iter().any(|n| wanted.contains(*n)));
-    let zones: BTreeSet<&Str> = zones.filter_map(|zone| column.value(zone)).collect();
-    let is_excluded = !zones.is_empty() && zones.iter().all(|zone| excludes(pod, ZONE, zone));
+    // Zones, or what stands in their place among the declared levels.
+    let mut levels = replay.domains.levels.iter().map(|level| &*level.key);
+    let key = levels.find(|key| ![REGION, HOST].contains(key)).unwrap_or(ZONE);
+    let word = words::level(key);
+    let column = view.topology(&key.into());
+    let works = |node: &NodeIndex| !nodes.info(*node).is_not_ready();
+    let is_down = !wanted.iter().any(|node| works(&node));
+    let usable = wanted.iter().filter(|node| is_down || works(node));
+    let zones: BTreeSet<&Str> =
+        usable.filter_map(|node| column.value(column.domain(node)?)).collect();
+    let is_excluded = !zones.is_empty() && zones.iter().all(|zone| excludes(pod, key, zone));
     if wanted.is_empty() {
         return Step::manual(format!("add a node in another failure domain{}", that_has(pod)));
     }
     if is_excluded {
         // One more zone may not be enough for a database that needs a majority.
-        let word = if zones.len() == 1 { "zone" } else { "zones" };
+        let plural = if zones.len() == 1 { "" } else { "s" };
         let zones = words::names(zones);
         return Step::manual(format!(
-            "let the pods' node selector or affinity allow {word} {zones}"
+            "let the pods' node selector or affinity allow {word}{plural} {zones}"
         ));
     }
-    let place =
-        if zones.is_empty() { String::new() } else { format!(" in zone {}", words::any_of(zones)) };
+    let place = if zones.is_empty() {
+        String::new()
+    } else {
+        format!(" in {word} {}", words::any_of(zones))
+    };
     let add = match that_has(pod) {
         has if has.is_empty() => format!("add a node{place} that {} can run on", pod.key.name),
         has => format!("add a node{place}{has} and takes {}", pod.key.name),
     };
-    let once_back = |first: String| {
+    let once_back = |text: String| {
         let plan = Command::quorate("plan").namespace(&pod.key.namespace);
         let stale =
             StaleReplica::awaiting(replay.schedulers.kube_scheduler, view, pod, || wanted.clone());
-        Step::inspect(format!("{first}. If no node returns, {add}"), plan)
-            .adding(Label::Risk, stale.map(|stale| stale.risk))
+        Step::inspect(text, plan).adding(Label::Risk, stale.map(|stale| stale.risk))
     };
-    if wanted.iter().all(|node| nodes.info(node).is_not_ready()) {
-        return once_back(format!("wait until the nodes{place} are ready again"));
+    if is_down {
+        return once_back(format!(
+            "wait until the nodes{place} are ready again. If they do not return, replace them"
+        ));
     }
     if is_pinned(view, pod, wanted)
         && let Some(volume) = helpful_volume(replay, view, pod, wanted)
@@ -205,7 +245,7 @@ fn make_room(
     let cordoned: BTreeSet<&Str> = cordoned.map(|node| nodes.name(node)).collect();
     if occupied.is_empty() && !cordoned.is_empty() {
         return once_back(format!(
-            "uncordon node {} after its maintenance",
+            "uncordon node {} after its maintenance. If no node returns, {add}",
             words::any_of(cordoned)
         ));
     }

@@ -8,7 +8,7 @@ use super::incomplete::repair_operator;
 use super::kinds::FindingKind;
 use super::report::{Finding, Remedy, Severity};
 use super::words;
-use crate::analysis::explain::{StaleReplica, describe_asker};
+use crate::analysis::explain::{PrimaryFirst, StaleReplica, describe_asker};
 use crate::analysis::gist::{Effect, Gist};
 use crate::analysis::replay::Replay;
 use crate::model::Str;
@@ -63,10 +63,20 @@ pub(super) fn finding(
         && group.pods.waiting.values().any(|pod| StaleReplica::of(view, pod).is_none());
     let place = if is_first { 0 } else { steps.len() };
     steps.splice(place..place, is_short.then(missing));
+    let primary_first = PrimaryFirst::of(view, &replay.domains, &group.key);
+    let primary_first = primary_first.filter(PrimaryFirst::has_replicas);
+    if let Some(database) = &primary_first {
+        steps = vec![database.advice()];
+    }
     let urgent = if group.gaps.contains(&Gap::NoPrimary) { repair_operator(group) } else { None };
 
     let name = words::name(view.snapshot(), &group.key);
     let (severity, effect, title, impact) = consequence(&name, group, &replay.domains);
+    // A card for several databases says to bring their nodes back, so it must not name a replica's.
+    if let Some(database) = &primary_first {
+        down.values_mut().for_each(|members| members.retain(|it| !database.has_replica(&it.pod)));
+        down.retain(|_, members| !members.is_empty());
+    }
     let gist = match effect {
         Effect::NoWrites => Gist::new(effect).because(Gap::NoPrimary),
         _ if urgent.is_some() => Gist::new(effect),
@@ -133,7 +143,7 @@ fn consequence(
         (Severity::Critical, effect, format!("{name} {}", effect.predicate(1)), impact)
     } else if group.gaps.contains(&Gap::NoPrimary) {
         let title = format!("{name} may be unable to take writes");
-        (Severity::High, Effect::NoWrites, title, String::new())
+        (Severity::Critical, Effect::NoWrites, title, String::new())
     } else if group.tolerance == 0 {
         // The group can lose no further member. That is critical only if the audit can name a
         // failure domain that would stop it. If it cannot, as in a cluster with one host, no other

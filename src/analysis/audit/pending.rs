@@ -5,11 +5,12 @@ use std::sync::Arc;
 use super::new_volumes::helpful_volume;
 use super::remedies::Remedies;
 use super::report::Remedy;
+use crate::analysis::explain::ExplainQuestion;
 use crate::analysis::replay::{Progress, Replay};
-use crate::groups::{Preset, ordinal};
+use crate::groups::ordinal;
 use crate::model::Str;
 use crate::moves::{Move, Procedure, places_for};
-use crate::placement::{FailureDomains, GroupStanding, Topology, UnitKind};
+use crate::placement::{GroupStanding, UnitKind};
 use crate::safety::{Blocker, Restriction, is_lost};
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
 use crate::steps::Step;
@@ -25,12 +26,13 @@ pub(crate) struct PendingMember<'a> {
 impl<'a> PendingMember<'a> {
     /// Looks up the database of a pending pod. Returns None unless the pod is a voting member, and
     /// other members of its database have nodes.
-    pub(crate) fn of(view: &'a View<'a>, presets: &'a [Preset], pod: &PodInfo) -> Option<Self> {
+    pub(crate) fn of(question: &ExplainQuestion<'a>, pod: &PodInfo) -> Option<Self> {
+        let ExplainQuestion { view, presets, .. } = *question;
         let membership = view.memberships(pod).into_iter().find(|one| one.voter)?;
-        let domains = FailureDomains::of(view, &Topology::default());
+        let domains = question.domains();
         let group = GroupStanding::of(view, &domains, &membership.key)?;
         let member = group.stand_in_for(view, &Arc::new(pod.clone()))?;
-        let remedies = Remedies::new(presets, &[], view.snapshot());
+        let remedies = Remedies::new(presets, &[], view.snapshot(), &domains);
         Some(Self { view, remedies, group, member })
     }
 

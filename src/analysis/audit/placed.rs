@@ -30,7 +30,6 @@ pub(crate) fn degraded(
     let (Some(pod), Some(node)) = placed else {
         return Vec::new();
     };
-    let remedies = Remedies::new(presets, &[], view.snapshot());
     let mut found = Vec::new();
     for membership in view.memberships(pod).iter().filter(|membership| membership.voter) {
         let Some(group) = GroupStanding::of(view, domains, &membership.key) else { continue };
@@ -38,6 +37,7 @@ pub(crate) fn degraded(
             let domain = domains.level(&level.key).and_then(|level| level.domain(node));
             let there = domain.and_then(|domain| level.members_in(domain));
             if let Some(there) = there.filter(|there| there.members > group.units.tolerance) {
+                let remedies = Remedies::new(presets, &[], view.snapshot(), domains);
                 let text = text(&group, level, there, &remedies);
                 found.push(StoppingLevel { level: level.key.clone(), text });
             }

@@ -10,7 +10,7 @@ use crate::groups::{Preset, PresetRemedy, RemedyObject};
 use crate::model::{Labels, Str};
 pub(super) use crate::moves::OURS;
 use crate::moves::{Move, Procedure, Schedulers};
-use crate::placement::{FailureDomains, GroupStanding, Topology};
+use crate::placement::{FailureDomains, GroupStanding};
 use crate::safety::Grant;
 use crate::snapshot::{Member, PodInfo, Snapshot, View};
 
@@ -24,8 +24,9 @@ pub(crate) struct Remedies<'a> {
     /// Whether Quorate runs in the cluster.
     pub(super) has_leader: bool,
     pub(super) snapshot: &'a Snapshot,
-    /// What decides where a new member goes, and whether it is safe there.
-    pub(super) placing: Option<(Schedulers<'a>, &'a Topology)>,
+    pub(super) domains: FailureDomains,
+    /// What decides where a new member goes.
+    pub(super) schedulers: Option<Schedulers<'a>>,
 }
 
 /// The object that a user edits to change all members of a group, with its fields from the preset.
@@ -36,20 +37,27 @@ pub(super) struct GroupObject<'a> {
 }
 
 impl<'a> Remedies<'a> {
-    pub(crate) fn new(presets: &'a [Preset], pods: &'a [api::Pod], snapshot: &'a Snapshot) -> Self {
+    pub(crate) fn new(
+        presets: &'a [Preset],
+        pods: &'a [api::Pod],
+        snapshot: &'a Snapshot,
+        domains: &FailureDomains,
+    ) -> Self {
         Self {
             presets: presets.iter().map(|preset| (&preset.name, preset)).collect(),
             pods: pods.iter().map(|pod| (&pod.metadata.uid, pod)).collect(),
             has_leader: has_leader(pods),
             snapshot,
-            placing: None,
+            domains: domains.clone(),
+            schedulers: None,
         }
     }
 
     /// The same for advice that may add members.
     pub(super) fn of(question: &AuditQuestion<'a>, snapshot: &'a Snapshot) -> Self {
-        let placing = Some((question.schedulers, question.topology));
-        Self { placing, ..Self::new(question.presets, question.pods, snapshot) }
+        let domains = FailureDomains::of(&snapshot.view(), question.topology);
+        let schedulers = Some(question.schedulers);
+        Self { schedulers, ..Self::new(question.presets, question.pods, snapshot, &domains) }
     }
 
     pub(super) fn is_placed_by_quorate(&self, member: &Member) -> bool {
@@ -104,11 +112,7 @@ impl<'a> Remedies<'a> {
         let preset = self.preset(group);
         let fields = group.definition.remedy.of(&member.pod.labels);
         let object = Target::of(self.snapshot, group, preset, fields, Some(member)).name().clone();
-        let grant = planned.new_volumes.then(|| {
-            // The default topology is enough here, because whether the other members have a copy of
-            // the data does not depend on failure domains.
-            Grant::of(view, &FailureDomains::of(view, &Topology::default()), &member.pod)
-        });
+        let grant = planned.new_volumes.then(|| Grant::of(view, &self.domains, &member.pod));
         let has_leader = self.has_leader;
         let declared = self.pods.get(&member.pod.uid).copied();
         Procedure { view, group, preset, member, declared, object, has_leader, planned, grant }

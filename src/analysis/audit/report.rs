@@ -24,7 +24,7 @@ use crate::placement::{
     PrimarySpread, Unit, UnitKind,
 };
 use crate::snapshot::{NodeIndex, SizeSource, View};
-use crate::steps::{connect, sentence};
+use crate::steps::sentence;
 
 /// The name and version of the report's JSON schema.
 pub(super) const SCHEMA: &str = "quorate.dev/audit/v2";
@@ -430,7 +430,6 @@ impl AuditReport {
         let accepted = self.accepted.iter_mut().map(|accepted| &mut accepted.finding);
         let checks = self.groups.iter_mut().filter_map(|group| group.basis.check.as_mut());
         checks.for_each(|check| check.connect(flags));
-        self.retained_volumes.iter_mut().for_each(|volume| connect(&mut volume.steps, flags));
         self.findings.iter_mut().chain(accepted).for_each(|finding| finding.remedy.connect(flags));
     }
 }

@@ -17,7 +17,7 @@ use super::words;
 use crate::api::TopologySpreadConstraint;
 use crate::groups::{Applies, HostSwitch, MemberSelector, REQUIRED, Setting};
 use crate::model::{LabelSelector, Str, all_of, compile_optional};
-use crate::placement::{FailureDomains, GroupStanding, HOST, Topology, UnitKind, ZONE};
+use crate::placement::{GroupStanding, HOST, UnitKind, ZONE};
 use crate::plugins::growth::zone_of;
 use crate::safety::groups_of;
 use crate::snapshot::{Member, PodInfo};
@@ -179,8 +179,7 @@ impl Remedies<'_> {
         let view = &self.snapshot.view();
         let owner = &member.pod.template.owner;
         let survives_zone = || {
-            let domains = &FailureDomains::of(view, &Topology::default());
-            let mut groups = groups_of(view, domains, &member.pod).into_iter();
+            let mut groups = groups_of(view, &self.domains, &member.pod).into_iter();
             groups.any(|it| it.levels.iter().all(|it| it.key != ZONE || it.lost_by.is_empty()))
         };
         self.spec(member).is_none_or(|spec| spec.topology_spread_constraints.is_empty())

@@ -72,6 +72,7 @@ impl<'s> Separation<'s, '_> {
             Ok((moves, end)) => self.moves_and_rule(&moves, &end, rules, first),
             Err(obstacle) => match rules.iter().find(is_enough) {
                 Some(rule) if !first.pod.has_claims() => alone(rule),
+                _ if obstacle.is_left_to_manual => self.moves_and_rule(&[], &start, rules, first),
                 _ => obstacle.into_step().into(),
             },
         }
@@ -99,9 +100,14 @@ impl<'s> Separation<'s, '_> {
         let view = end.view(self.replay.view);
         let crowded =
             self.standing(end).filter(|it| Crowding::of(it, &self.replay.domains).moves_min() > 0);
-        if let Some(obstacle) = crowded.and_then(|it| Obstacle::of(self.replay, &view, &it)) {
+        let obstacle = crowded.and_then(|it| Obstacle::of(self.replay, &view, &it));
+        let are_apart = obstacle.is_none();
+        if let Some(obstacle) = obstacle {
+            let stays_crowded = !obstacle.is_left_to_manual;
             steps.push(obstacle.into_step());
-            return steps.into();
+            if stays_crowded {
+                return steps.into();
+            }
         }
 
         // Adding a rule restarts the members. Accept only a rule whose restarts do not undo the
@@ -112,13 +118,15 @@ impl<'s> Separation<'s, '_> {
                 .run(end, &rule.remedy.steps)
                 .is_ok_and(|last| exposure(&last) <= exposure(end))
         };
-        let rule = self.rack_rule(end, first).or_else(|| rules.into_iter().find(holds));
+        let for_racks = if are_apart { self.rack_rule(end, first) } else { None };
+        let rule = for_racks.or_else(|| rules.into_iter().find(holds));
         let Some(RuleChange { remedy, is_hard, .. }) = rule else { return steps.into() };
 
         // Add the rule automatically only if all moves are automatic, or if the rule is soft and
         // the moved pods keep their names. A hard rule would leave a member pending if a person has
         // not moved it yet, and no command can check pods whose new names are unknown.
-        if is_automatic || (!is_hard && moves.iter().all(Procedure::keeps_name)) {
+        let is_soft_enough = !is_hard && moves.iter().all(Procedure::keeps_name);
+        if are_apart && (is_automatic || is_soft_enough) {
             return self.with_rule(steps, remedy);
         }
         let later = "do this only when all members have moved and are ready";

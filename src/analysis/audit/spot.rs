@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::kinds::FindingKind;
+use super::pinned::is_pinned;
 use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::gist::{Effect, Gist};
 use crate::model::{Labels, Str};
-use crate::placement::GroupStanding;
-use crate::snapshot::{Member, View};
+use crate::placement::{GroupStanding, ZONE};
+use crate::snapshot::{Member, NodeSet, View};
 
 const SPOT_LABELS: [(&str, &str); 8] = [
     ("karpenter.sh/capacity-type", "spot"),
@@ -41,14 +42,46 @@ pub(super) fn finding(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Find
     let gist = Gist::new(Effect::OnSpot).because("too many of their members run on such nodes");
     let finding = Finding::about(group, Severity::Medium, FindingKind::Spot).in_short(gist);
     Some(Finding {
-        remedy: format!(
-            "use node affinity to keep at least {} off nodes labelled {key}={value}",
-            words::units(group, group.needed()),
-        )
-        .into(),
+        remedy: remedy(view, group, &on_spot, &format!("{key}={value}")).into(),
         domains: nodes.into_iter().cloned().collect(),
         ..finding.saying(&title, &cause, "")
     })
+}
+
+/// An affinity applies to all members, and leaves one pending whose volume reaches only spot nodes.
+fn remedy(view: &View<'_>, group: &GroupStanding<'_>, on_spot: &[&Member], label: &str) -> String {
+    let needed = words::units(group, group.needed());
+    let affinity =
+        format!("use node affinity to keep at least {needed} off nodes labelled {label}");
+    let labels = |node| &view.nodes().info(node).labels;
+    let others = group.eligible.iter().filter(|node| spot_label(labels(*node)).is_none());
+    let others: NodeSet = others.collect();
+    if others.is_empty() {
+        let there =
+            if on_spot.iter().any(|it| it.pod.has_claims()) { " beside each volume" } else { "" };
+        return format!("first add nodes without that risk{there}. Then {affinity}");
+    }
+
+    let tied = on_spot.iter().filter(|member| is_pinned(view, &member.pod, &others));
+    let tied: Vec<&Member> = tied.copied().collect();
+    let pods = words::names(tied.iter().map(|member| &member.pod.key.name));
+    let is_local = |member: &&Member| {
+        let volumes = view.volumes().shown();
+        let claims = volumes.claims_of(&member.pod).flatten();
+        claims.filter_map(|claim| volumes.volume(&claim.volume)).any(|volume| volume.is_local())
+    };
+    let zones = BTreeSet::from_iter(tied.iter().filter_map(|it| labels(it.node).get(ZONE)));
+    if tied.is_empty() {
+        affinity
+    } else if zones.is_empty() || tied.iter().any(is_local) {
+        format!("first replace {pods}, whose volumes reach only spot nodes. Then {affinity}")
+    } else {
+        format!(
+            "first add a node that is no spot node in zone {}, because volumes keep {pods} there. \
+             Then {affinity}",
+            words::names(zones)
+        )
+    }
 }
 
 fn spot_label(labels: &Labels) -> Option<(&'static str, &'static str)> {

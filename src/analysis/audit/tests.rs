@@ -364,8 +364,8 @@ fn nodes_are_not_cordoned_if_the_operator_would_replace_members_then() {
     let report = report_by(&built_in().unwrap(), &objects, "{}", &[]).unwrap();
     let remedy = &report.findings[0].remedy;
     let nodes = "node-a1 node-a2 node-a3";
-    let taint = format!("kubectl taint nodes {nodes} quorate.dev/closed:NoSchedule");
-    assert!(remedy.commands.contains(&taint), "{:#?}", remedy.commands);
+    let start = format!("kubectl taint nodes {nodes} quorate.dev/closed-");
+    let taint = remedy.commands.iter().find(|line| line.starts_with(&start)).unwrap();
     assert!(remedy.commands.contains(&format!("{taint}-")));
 }
 

@@ -17,7 +17,7 @@ use crate::analysis::replay::Replay;
 use crate::analysis::verdict::{LEFT_OUT, unknown_databases};
 use crate::analysis::words::NAMED_MAX;
 use crate::model::{Str, all_of};
-use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, TopologyMemo};
+use crate::placement::{ClusterStanding, FailureDomains, GroupStanding};
 use crate::plugins::reaching_claims_of;
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
 use crate::steps::capital;
@@ -35,14 +35,13 @@ pub(crate) fn drain(
     let view = question.view;
     let nodes = nodes_named(view, names)?;
     let domains = FailureDomains::of(view, question.topology);
-    let replay = Replay::new(view, question.schedulers, question.pods).with_domains(&domains);
-    let topology = TopologyMemo::new(question.topology.clone());
+    let replay = Replay::new(view, question.schedulers, question.pods, question.topology);
     // Check the databases of all namespaces, because a drain evicts pods of all of them.
     let standing = ClusterStanding::of_namespace(view, &domains, None);
     let budgets = BudgetIndex::new(question.budgets.unwrap_or_default(), view);
     let drains = Drains {
         dependents: Dependents::of(&standing.groups),
-        ..Drains::new(replay.scheduling(&topology), &budgets)
+        ..Drains::new(replay.scheduling(), &budgets)
     };
 
     let mut report = drains.worst(&nodes, copy);

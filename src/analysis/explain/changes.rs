@@ -14,7 +14,6 @@ use super::{
 use crate::analysis::replay::Replay;
 use crate::framework::{Advice, BlockedPod, Effort, NewNode, Subject, describe_node};
 use crate::model::Str;
-use crate::placement::{Topology, TopologyMemo};
 use crate::plugins::refused_by_required_levels;
 use crate::plugins::usable::usable_nodes;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
@@ -231,7 +230,7 @@ fn safest_room(
     let usable: NodeSet = usable_nodes(pod, view).intersection(nodes).collect();
     let safest = question.framework.safest(pod, view, &usable);
     let warning = safer_if_uncordoned(question, pod, safest.iter().next()?);
-    let mut barred = refused_by_required_levels(pod, view, &TopologyMemo::new(Topology::default()));
+    let mut barred = refused_by_required_levels(pod, view, &replay.topology);
     barred.intersect_with(&usable_nodes(pod, view));
     barred.difference_with(&verdict.nodes);
     if safest.len() == usable.len() && warning.is_none() && barred.is_empty() {

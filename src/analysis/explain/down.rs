@@ -1,13 +1,16 @@
 //! Pods that have a node but do not work.
 
+use std::collections::BTreeSet;
+
 use super::located::located;
 use super::missing_pods::describe_asker;
+use super::primary_first::{LOSS, STALE};
 use super::stopped::GonePeers;
-use super::{ExplainQuestion, SuggestedChange, host_path, rollback, updates};
+use super::{ExplainQuestion, PrimaryFirst, SuggestedChange, host_path, rollback, updates};
 use crate::analysis::controllers::{overdue_deletion, remedy_for_deletion};
 use crate::api::{Object, Pod};
 use crate::framework::{describe, describe_node};
-use crate::model::Str;
+use crate::model::{Str, all_of};
 use crate::placement::{DownReason, Health};
 use crate::plugins::absence::{OUT_OF_SERVICE, down_zone};
 use crate::snapshot::{PodInfo, View};
@@ -15,6 +18,7 @@ use crate::steps::{Action, Command, Label, Step};
 
 /// The plugin name under which reports show this advice, although no plugin gives it.
 const HEALTH: &str = "Health";
+const ATTACHMENT: &str = "VolumeAttachment";
 /// The servers, Vault and OpenBao, that publish their state in labels of their own pods, such as
 /// `vault-sealed` and `vault-initialized`.
 const SEALING_SERVERS: [&str; 2] = ["vault", "openbao"];
@@ -121,7 +125,7 @@ fn of_running_pod(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sugge
         let object = || question.objects.pods.iter().find(|it| it.key() == peer.key);
         peer.unready && object().is_some_and(all_containers_run)
     };
-    let GonePeers { names, first } = GonePeers::of(question.view, pod, runs)?;
+    let GonePeers { names, first } = GonePeers::of(question.view, &question.domains(), pod, runs)?;
     let cause = format!("the database has no quorum without {names}");
     let text = "first bring back the members that are gone";
     let step = Step::inspect(text, Command::quorate("why").operand(first));
@@ -201,26 +205,64 @@ fn lost_attachment(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sugg
     })?;
 
     let node = &attachment.spec.node_name;
-    let (state, step) = match snapshot.node(node) {
-        Some(_) => ("is not ready", give_up(node, "its volumes are detached at once")),
-        None => {
-            let wait = "wait: Kubernetes forces the detach 6 minutes after the old pod is gone";
-            let show =
-                Command::kubectl("describe").object("volumeattachment", &attachment.metadata.name);
-            ("was deleted", Step::wait(wait).with([show]))
+    let cause = format!("the volume of claim {claim} is still attached to node {node}, which");
+    if snapshot.node(node).is_some() {
+        let step = give_up(node, "its volumes are detached at once");
+        let change = SuggestedChange::new(ATTACHMENT, cause + " is not ready", vec![step], 0);
+        return Some(naming_stale_replicas(question, pod, node, change));
+    }
+    let wait = "wait: Kubernetes forces the detach 6 minutes after the old pod is gone";
+    let show = Command::kubectl("describe").object("volumeattachment", &attachment.metadata.name);
+    let steps = vec![Step::wait(wait).with([show])];
+    Some(SuggestedChange::new(ATTACHMENT, cause + " was deleted", steps, 0))
+}
+
+/// Whether only nodes that are down reach a volume of the pod.
+fn is_tied(view: &View<'_>, pod: &PodInfo) -> bool {
+    let is_down = |node| view.nodes().info(node).is_not_ready();
+    located(view, pod).any(|volume| volume.nodes.iter().all(is_down))
+}
+
+/// Completes a change that taints `node` as out-of-service. That also starts the other pods of the
+/// node elsewhere, among which can be replicas whose primary is down.
+fn naming_stale_replicas(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    node: &Str,
+    mut change: SuggestedChange,
+) -> SuggestedChange {
+    let view = &question.view.snapshot().view();
+    let domains = question.domains();
+    let there = view.nodes().find(node).into_iter().flat_map(|node| view.pods_on(node));
+    let mut databases = BTreeSet::new();
+    let mut replicas = BTreeSet::new();
+    for other in there.filter(|other| other.uid != pod.uid) {
+        let Some(down) = PrimaryFirst::of_pod(view, &domains, other) else { continue };
+        if down.has_replica(other) && !is_tied(view, other) {
+            replicas.insert(format!("{} before {}", other.key, down.primary()));
+            if !down.has_member(pod) {
+                databases.insert(down.database);
+            }
         }
-    };
-    let cause =
-        format!("the volume of claim {claim} is still attached to node {node}, which {state}");
-    Some(SuggestedChange::new("VolumeAttachment", cause, vec![step], 0))
+    }
+
+    if !databases.is_empty() {
+        let databases = all_of(databases, usize::MAX);
+        change.cause += &format!(". A stale replica of {databases} is on that node too");
+        change = change.second_to(format!("first bring back the primary of {databases}"));
+    }
+    if !replicas.is_empty() {
+        let replicas = all_of(replicas, usize::MAX);
+        change.add_warning(&format!("the taint can start {replicas}. {STALE}, {LOSS}"));
+    }
+    change
 }
 
 fn on_dead_node(question: &ExplainQuestion<'_>, pod: &PodInfo, node: &Str) -> SuggestedChange {
     let view = question.view;
     let zone = view.nodes().find(node).and_then(|node| down_zone(view, node));
     let zone = zone.map_or_else(String::new, |zone| format!(" (zone {zone} is down)"));
-    let is_down = |node| view.nodes().info(node).is_not_ready();
-    let is_tied = located(view, pod).any(|volume| volume.nodes.iter().all(is_down));
+    let is_tied = is_tied(view, pod);
     let has_host_path = host_path::home(question, pod).is_some();
     let tie = if is_tied || has_host_path { ", and no other node reaches the data" } else { "" };
     let cause = format!("node {node} is not ready{zone}{tie}");
@@ -236,7 +278,8 @@ fn on_dead_node(question: &ExplainQuestion<'_>, pod: &PodInfo, node: &Str) -> Su
         }
         false => "its pods are created again, and its volumes are detached at once",
     };
-    SuggestedChange::new(HEALTH, cause, vec![wait, give_up(node, effect)], 0)
+    let change = SuggestedChange::new(HEALTH, cause, vec![wait, give_up(node, effect)], 0);
+    naming_stale_replicas(question, pod, node, change)
 }
 
 /// Returns the step that taints a failed node as out-of-service. The step is manual, because only a

@@ -13,7 +13,6 @@ use crate::api::workload::{Update, WorkloadSpec};
 use crate::api::{Object, OwnerReference, Pod, from_value, to_value};
 use crate::framework::merged;
 use crate::model::{Str, Toleration};
-use crate::placement::{FailureDomains, Topology};
 use crate::snapshot::{Overlay, PodInfo};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 use crate::waiting::Question;
@@ -123,7 +122,7 @@ impl OwnerEdit<'_> {
     /// Returns the steps that evict the pending pods. Each names the node that the patched pod is
     /// expected to get once the pods before it are placed.
     fn evictions(&self, pending: &[&Pod], patch: &Value) -> Vec<Step> {
-        let domains = FailureDomains::of(self.question.view, &Topology::default());
+        let domains = self.question.domains();
         let mut overlay = Overlay::default();
         let mut place = |pod: &Pod| {
             let view = self.question.view.with(overlay.clone());

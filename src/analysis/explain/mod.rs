@@ -15,7 +15,9 @@ mod new_node;
 mod obstacles;
 mod owner;
 mod preemption;
+mod primary_first;
 mod ranking;
+mod resize;
 mod rollback;
 mod room;
 mod scheduler;
@@ -44,6 +46,7 @@ pub(crate) use self::exposure::Exposure;
 pub(crate) use self::missing_pods::{MissingPods, describe_asker};
 pub use self::new_node::ClusterCopy;
 pub(crate) use self::new_node::renamed;
+pub(crate) use self::primary_first::PrimaryFirst;
 pub(crate) use self::ranking::Avoided;
 use self::ranking::Ranking;
 pub(crate) use self::spread::SpreadCount;
@@ -80,6 +83,7 @@ pub struct ExplainQuestion<'a> {
     pub quorate: &'a [Framework],
     /// The cluster without the pod itself.
     pub view: &'a View<'a>,
+    pub topology: &'a Topology,
     /// The pod as if it had no node.
     pub pod: &'a api::Pod,
     /// The node that the pod is bound to, if any.
@@ -95,6 +99,14 @@ pub struct ExplainQuestion<'a> {
 impl<'a> ExplainQuestion<'a> {
     fn schedulers(&self) -> Schedulers<'a> {
         Schedulers { kube_scheduler: self.framework, quorate: self.quorate }
+    }
+
+    pub(crate) fn domains(&self) -> FailureDomains {
+        FailureDomains::of(self.view, self.topology)
+    }
+
+    fn replay(&self) -> Replay<'a> {
+        Replay::new(self.view, self.schedulers(), &self.objects.pods, self.topology)
     }
 }
 
@@ -131,8 +143,8 @@ pub struct Explanation {
     /// The zone of its node, if no node of that zone is ready.
     #[serde(skip)]
     pub(crate) down_zone: Option<Str>,
-    /// A warning that is shown before any other cause: the pod's policy is faulty, or the pod
-    /// counts as ready although its server (such as Vault) is sealed.
+    /// A warning that is shown before any other cause: the pod's policy is faulty, its resize is
+    /// deferred, or it counts as ready although its server (such as Vault) is sealed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) warning: Option<String>,
     /// The name of the pod with a lower ordinal that must be ready before the StatefulSet creates
@@ -260,7 +272,7 @@ pub fn explain(
     }
     unblock.splice(..0, holds::in_the_way(question, &info, !feasible.is_empty()));
     host_path::warn(question, &info, &mut unblock);
-    let is_stale = stale::warn(question, &info, &mut unblock);
+    let is_stale = stale::guard(question, &info, &mut unblock);
     unblock.iter_mut().for_each(|change| change.guard(question));
     let mut moves = question.objects.moves.iter();
     let moving = moves.find(|one| one.pod() == info.key && one.status.phase.is_active());
@@ -273,14 +285,22 @@ pub fn explain(
         notes.iter().flatten().for_each(|note| first.cause += &format!(". {note}"));
     }
 
-    let explanation =
-        filters_and_scores(framework, view, &info, question.node, &verdicts, &feasible)?;
+    let explanation = filters_and_scores(
+        framework,
+        view,
+        &question.domains(),
+        &info,
+        question.node,
+        &verdicts,
+        &feasible,
+    )?;
     let in_order = unblock.first().filter(|first| first.plugin == uncreated::IN_ORDER);
     let awaits = in_order.and_then(|_| uncreated::awaited(question, &info));
     let awaits = awaits.map(|pod| pod.metadata.name.clone());
     let seal =
         if down.is_none() && question.node.is_some() { down::seal(question.pod) } else { None };
     let warning = seal.map(|seal| format!("{} counts as ready, but {seal}", info.key));
+    let warning = warning.or_else(|| resize::deferred(question, &info));
     Ok(Explanation { down, warning, awaits, is_stale, unblock, ..explanation })
 }
 
@@ -296,17 +316,18 @@ pub(crate) fn explain_decision(
     let pod = &PodInfo { nominated_node: Str::default(), ..pod.clone() };
     let feasible = framework.filter(pod, view)?.feasible;
     let verdicts = verdicts(framework, pod, view, &feasible)?;
-    let exposure = view.nodes().find(node).and_then(|node| {
-        let domains = FailureDomains::of(view, topology);
-        Exposure::of(view, &domains, pod, node, &verdicts, &feasible)
-    });
-    let explanation = filters_and_scores(framework, view, pod, Some(node), &verdicts, &feasible)?;
+    let domains = &FailureDomains::of(view, topology);
+    let chosen = view.nodes().find(node);
+    let exposure = chosen.and_then(|it| Exposure::of(view, domains, pod, it, &verdicts, &feasible));
+    let explanation =
+        filters_and_scores(framework, view, domains, pod, Some(node), &verdicts, &feasible)?;
     Ok(Explanation { exposure, ..explanation })
 }
 
 fn filters_and_scores(
     framework: &Framework,
     view: &View<'_>,
+    domains: &FailureDomains,
     pod: &PodInfo,
     node: Option<&Str>,
     verdicts: &[StageVerdict],
@@ -335,7 +356,7 @@ fn filters_and_scores(
         is_stale: false,
         zones: Explanation::zones(view, pod, verdicts, feasible),
         exposure: None,
-        taken: TakenDomains::of(view, pod, verdicts, feasible),
+        taken: TakenDomains::of(view, domains, pod, verdicts, feasible),
         best,
         avoided,
         unblock: Vec::new(),
@@ -349,7 +370,7 @@ fn suggestions(
     copy: &ClusterCopy,
 ) -> Vec<SuggestedChange> {
     let Attempt { pod, feasible, .. } = attempt;
-    let replay = Replay::new(question.view, question.schedulers(), &question.objects.pods);
+    let replay = question.replay();
     let checked = |change: SuggestedChange| change.checked(question, &replay);
     let is_later = uncreated::awaits_turn(question, pod);
     let uncreated = uncreated::change(question, pod, feasible.len()).or_else(|| {
@@ -386,7 +407,7 @@ fn for_nodes(
     if !feasible.is_empty() && verdicts.iter().all(|verdict| !verdict.is_gate) {
         return Vec::new();
     }
-    let replay = Replay::new(question.view, question.schedulers(), &question.objects.pods);
+    let replay = question.replay();
     let checked = |change: SuggestedChange| change.checked(question, &replay);
     if let Some(change) = scheduler::devices(question, pod) {
         return vec![change];
@@ -411,7 +432,10 @@ fn for_nodes(
         if found.is_empty() {
             found.extend(volumes::misplaced(question, pod, verdicts, &replay).map(checked));
         }
-        found.extend(preemption::evictions(question, pod, diagnosis));
+        // No scheduler preempts for a pod that has a node.
+        if question.node.is_none() {
+            found.extend(preemption::evictions(question, pod, diagnosis));
+        }
     }
     let mut changes = changes::unblock(question, attempt, &replay, copy);
     if feasible.is_empty() {

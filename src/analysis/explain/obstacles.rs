@@ -1,21 +1,24 @@
 //! Names the specific things that keep a pod pending: other pods, its volume, or a selected node
 //! that no longer exists.
 
+use std::collections::BTreeSet;
+
+use itertools::Itertools;
 use serde_json::json;
 
-use super::conflicts::{Conflict, apart, conflicts, domain_name};
+use super::conflicts::{Conflict, PODS_NAMED_MAX, apart, conflicts, domain_name};
 use super::located::NODE;
-use super::verdicts::sole;
+use super::verdicts::{StageVerdict, sole};
 use super::{Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, host_path, volumes};
 use crate::analysis::audit::PendingMember;
 use crate::analysis::replay::Replay;
 use crate::framework::{Effort, NewNode, Subject, clear_away};
 use crate::groups::{Preset, RemedyObject};
-use crate::model::PodKey;
+use crate::model::{PodKey, Str, all_of};
 use crate::placement::HOST;
 use crate::plugins::absence::Absence;
-use crate::plugins::node_needs::that_has;
-use crate::snapshot::{NodeSet, PodInfo};
+use crate::plugins::node_needs::{allowed_values, that_has};
+use crate::snapshot::{NodeSet, PodInfo, View};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 
 /// Returns advice for three kinds of obstacles: the location of the pod's volume, anti-affinity,
@@ -43,7 +46,9 @@ pub(super) fn obstacles(
             Subject::OtherPods => {
                 let new = NewNode::better_than(nodes.iter().next()?);
                 let can_move = || can_move && copy.fits(question, pod, &verdict.plugin, &new);
-                pods_that_keep_away(question, pod, &nodes, can_move)?
+                let (effort, mut change) = pods_that_keep_away(question, pod, &nodes, can_move)?;
+                change.cause.extend(lack_of_room(question, verdicts));
+                (effort, change)
             }
             Subject::NodeLabels => (Effort::Command, lost_node(question, pod, &nodes, replay)?),
             _ => return None,
@@ -83,6 +88,12 @@ fn pods_that_keep_away(
     if !can_move() {
         return None;
     }
+    if !may_enter_new_domain(view, pod, &all) {
+        let cause =
+            format!("{}, and a required affinity rules out each new node", apart(view, &all)?);
+        let step = Step::manual("loosen its required affinity, or its anti-affinity");
+        return Some((Effort::Unknown, SuggestedChange::new("", cause, vec![step], 1)));
+    }
     let add = match domain {
         NODE => "add a node".to_owned(),
         domain => format!("add a node in another {domain}"),
@@ -92,7 +103,7 @@ fn pods_that_keep_away(
     let table = view.nodes();
     let all_available =
         || table.present().iter().all(|node| Absence::of(table.info(node)).is_none());
-    let fewer = match PendingMember::of(view, question.presets, pod) {
+    let fewer = match PendingMember::of(question, pod) {
         Some(member) if all_available() => Some(member.run_only_placed()),
         _ => None,
     };
@@ -103,6 +114,39 @@ fn pods_that_keep_away(
         None => SuggestedChange::new("", cause, vec![Step::manual(add)], 1),
     };
     Some((Effort::Node, change))
+}
+
+/// A sentence about the nodes that only lack room. Anti-affinity is then only half of the cause.
+fn lack_of_room(question: &ExplainQuestion<'_>, verdicts: &[StageVerdict]) -> Option<String> {
+    let fit = verdicts.iter().position(|verdict| verdict.plugin == "NodeResourcesFit")?;
+    let full = sole(verdicts, fit, question.view);
+    let reasons = verdicts[fit].reasons_on(&full).into_keys().join(", ");
+    let names = all_of(full.iter().map(|node| question.view.nodes().name(node)), PODS_NAMED_MAX);
+    (!full.is_empty()).then(|| format!(". There is no room on {names} ({reasons})"))
+}
+
+/// Whether the pod's required affinities allow a node that is apart from all these pods.
+fn may_enter_new_domain(view: &View<'_>, pod: &PodInfo, conflicts: &[Conflict]) -> bool {
+    let keys: BTreeSet<&str> = conflicts.iter().map(|conflict| &*conflict.key).collect();
+    let lacks_neighbour = pod.template.terms.required_affinity.iter().any(|term| {
+        let is_new_domain = term.topology_key == HOST || keys.contains(&*term.topology_key);
+        // The pod of a DaemonSet comes with each new node.
+        let is_daemon = |other: &PodInfo| {
+            let namespace = &other.key.namespace;
+            other.is_of("DaemonSet")
+                && term.matches(namespace, &view.namespace_labels(namespace), &other.labels)
+        };
+        is_new_domain && !view.snapshot().pods().any(|(other, _)| is_daemon(other))
+    });
+
+    let is_taken = |key: &str, value: &Str| {
+        let has_value = |it: &Conflict| view.nodes().info(it.node).labels.get(key) == Some(value);
+        conflicts.iter().any(|conflict| conflict.key == key && has_value(conflict))
+    };
+    let has_only_taken = |key: &&str| {
+        allowed_values(pod, key).is_some_and(|values| values.iter().all(|it| is_taken(key, it)))
+    };
+    !lacks_neighbour && !keys.iter().any(has_only_taken)
 }
 
 /// Returns the advice for a pending member whose node selector names a host that no longer exists.

@@ -1,14 +1,15 @@
-//! Warns of advice that would start a stale replica while its primary is down.
+//! Warns of advice that may start a stale replica while its primary is down.
 //!
-//! Each plugin advises for one pod, and a pending pod is often the easiest one to fix. But if no
-//! member of its database works, the first one that starts takes over, and drops the writes that it
-//! lacks. This cannot be undone, so the primary has to come back first.
+//! If a label shows the primary, `primary_first` replaces the advice for its replicas. Without one,
+//! it is only a guess which member has the newest writes, so each member keeps its steps. Advice
+//! for other pods keeps them too, although it can open a node for a stale replica.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::edit::exists;
-use super::{ExplainQuestion, SuggestedChange};
+use super::primary_first::LOSS;
+use super::{ExplainQuestion, PrimaryFirst, SuggestedChange};
 use crate::api::PodSpec;
 use crate::framework::Framework;
 use crate::groups::{Membership, Primary};
@@ -24,7 +25,7 @@ use crate::waiting::{could_take_over, may_have_run};
 /// The most pods that a warning names.
 const NAMED_MAX: usize = 3;
 
-/// A pending member that would take over without the newest writes.
+/// A member that would take over without the newest writes.
 pub(crate) struct StaleReplica {
     /// What to do instead of starting it.
     first: String,
@@ -41,13 +42,14 @@ impl StaleReplica {
                 && membership.primary != Primary::Live
                 && group.can_promote_stale(pod, membership)
                 && (pod.has_claims() || has_host_path(view, pod))
-                && could_take_over(pod, view);
+                && may_take_over(view, pod, membership);
             is_at_risk.then(|| member_ahead(view, pod, &group, membership))?
         })?;
-        let since = pod.creation_time().map(|time| format!(", before {time}")).unwrap_or_default();
+        // A pending pod was created after the one that it replaces had stopped.
+        let created = pod.creation_time().filter(|_| view.snapshot().node_of(&pod.uid).is_none());
+        let since = created.map(|time| format!(", before {time}")).unwrap_or_default();
         let risk = format!(
-            "{} may lack the writes since it stopped{since}. If it starts before {}, it can take \
-             over, and these writes are lost",
+            "{} may lack the writes since it stopped{since}. If it starts before {}, {LOSS}",
             pod.key.name, ahead.names,
         );
         Some(Self { first: ahead.remedy, risk })
@@ -65,6 +67,15 @@ impl StaleReplica {
             (!once_open(framework, view, other, &nodes()).is_empty()).then_some(stale)
         })
     }
+}
+
+/// A member on a dead node counts only with the label of a replica. Otherwise, each member of a
+/// database without labels would be told to wait for the others.
+fn may_take_over(view: &View<'_>, pod: &PodInfo, membership: &Membership) -> bool {
+    let Some(node) = view.snapshot().node_of(&pod.uid) else { return could_take_over(pod, view) };
+    let role = membership.definition.role.as_ref();
+    view.nodes().not_ready().contains(node)
+        && role.is_some_and(|role| pod.labels.contains_key(&role.key))
 }
 
 /// The members that may have the newest writes, and how to let them start first.
@@ -111,7 +122,7 @@ fn member_ahead(
         let awaits_pod = |other: &&Arc<PodInfo>| {
             !exists(other) && view.snapshot().groups().starts_after(&other.key, &pod.key)
         };
-        if !later_ones.iter().all(awaits_pod) {
+        if !later_ones.iter().all(awaits_pod) || view.owner_of_set(pod).is_some() {
             return Some(MembersWithNewerWrites::unproven(names));
         }
         let remedy = format!(
@@ -131,17 +142,31 @@ fn member_ahead(
     Some(MembersWithNewerWrites::unproven(format!("the member with the claim {left}")))
 }
 
-/// Adds the risk to each change that would start a stale replica: this pod, or another one that
-/// waits for the same cordoned or tainted node. Returns whether this pod is such a replica.
-pub(super) fn warn(
+/// Keeps the advice for a pod from starting a stale replica, or else warns of that. Returns whether
+/// this pod is such a replica.
+pub(super) fn guard(
     question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    changes: &mut Vec<SuggestedChange>,
+) -> bool {
+    let view = &question.view.snapshot().view();
+    if let Some(database) = PrimaryFirst::of_pod(view, &question.domains(), pod) {
+        database.lead(question, pod, changes);
+        if database.has_replica(pod) {
+            return true;
+        }
+    }
+    warn(question, view, pod, changes)
+}
+
+/// Adds the risk to each change that would start a stale replica: this pod, or another one that
+/// waits for the same cordoned or tainted node.
+fn warn(
+    question: &ExplainQuestion<'_>,
+    view: &View<'_>,
     pod: &PodInfo,
     changes: &mut [SuggestedChange],
 ) -> bool {
-    if question.node.is_some() {
-        return false;
-    }
-    let view = &question.view.snapshot().view();
     let own = StaleReplica::of(view, pod);
     // The advice names the node that the pod holds, if it has one.
     let held = view.snapshot().node_held_for(pod).and_then(|name| view.nodes().find(name));
@@ -156,7 +181,8 @@ pub(super) fn warn(
         };
         if !only_looks && let Some(stale) = &own {
             change.add_warning(&stale.risk);
-        } else if opens_node(change)
+        } else if question.node.is_none()
+            && opens_node(change)
             && let Some(stale) = StaleReplica::awaiting(question.framework, view, pod, opened)
         {
             change.add_warning(&stale.risk);

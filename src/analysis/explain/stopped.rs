@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::edit::exists;
 use crate::groups::predecessors;
 use crate::model::{PodKey, all_of, counted};
-use crate::placement::{Census, FailureDomains, GroupStanding, State, Topology};
+use crate::placement::{Census, FailureDomains, GroupStanding, State};
 use crate::safety::has_host_path;
 use crate::snapshot::{Overlay, PodInfo, View};
 
@@ -97,11 +97,11 @@ impl GonePeers {
     /// members ready, and None otherwise. `runs` says whether a member is running.
     pub(super) fn of(
         view: &View<'_>,
+        domains: &FailureDomains,
         pod: &PodInfo,
         runs: impl Fn(&PodInfo) -> bool,
     ) -> Option<Self> {
         let view = view.snapshot().view();
-        let domains = FailureDomains::of(&view, &Topology::default());
         let census = Census::of_report(&view, Some(&pod.key.namespace));
         view.memberships(pod).iter().find_map(|membership| {
             let mut healed = Overlay::default();
@@ -110,7 +110,7 @@ impl GonePeers {
                 healed.relocate(&Arc::new(ready), member.node);
             }
             let healed = view.with(healed);
-            let group = GroupStanding::counted(&healed, &domains, &membership.key, &census)?;
+            let group = GroupStanding::counted(&healed, domains, &membership.key, &census)?;
             (group.is_down() && group.serves().is_no())
                 .then(|| Self::in_group(&group, pod, &healed))?
         })

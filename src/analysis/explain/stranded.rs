@@ -69,7 +69,7 @@ fn new_volume(
     claims: &[&Str],
     replay: &Replay<'_>,
 ) -> Option<Vec<Step>> {
-    let member = PendingMember::of(question.view, question.presets, pod);
+    let member = PendingMember::of(question, pod);
     let reason = match member.map(|member| member.replacement(replay)) {
         Some(Ok(steps)) => return Some(steps),
         Some(Err(
@@ -78,6 +78,7 @@ fn new_volume(
             | Blocker::MembersDown { .. }
             | Blocker::Unreported(_)
             | Blocker::Guess(_)
+            | Blocker::KeepsVolume(_)
             | Blocker::NoPrimary(_)),
         )) => blocker.to_string(),
         None if pod.is_of("StatefulSet") => "no other member has a copy".to_owned(),

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::verdicts::StageVerdict;
 use crate::model::Str;
-use crate::placement::{FailureDomains, Topology};
+use crate::placement::FailureDomains;
 use crate::plugins::SPREADING;
 use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, View};
 
@@ -24,6 +24,7 @@ impl TakenDomains {
     /// have other members, and returns those domains.
     pub(super) fn of(
         view: &View<'_>,
+        domains: &FailureDomains,
         pod: &PodInfo,
         verdicts: &[StageVerdict],
         feasible: &[NodeIndex],
@@ -38,7 +39,7 @@ impl TakenDomains {
         let others = || group.voters().filter(|member| member.pod.uid != pod.uid);
         let hosts: NodeSet = others().map(|member| member.node).collect();
         let feasible: NodeSet = feasible.iter().copied().collect();
-        FailureDomains::of(view, &Topology::default()).levels.iter().find_map(|level| {
+        domains.levels.iter().find_map(|level| {
             // Blames spreading for keeping the pod out of a domain in two cases: the spreading
             // plugins reject all its nodes, or no node in it fits and they reject at least one node
             // that has no member. If they reject only the members' own hosts, the other nodes of

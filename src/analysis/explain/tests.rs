@@ -27,6 +27,7 @@ fn explain_in(snapshot: &Snapshot, pod: &api::Pod) -> Explanation {
     let overlay = Overlay { removed: [pod.metadata.uid.clone()].into(), ..Overlay::default() };
     let view = snapshot.view_with(overlay);
     let question = ExplainQuestion {
+        topology: &Topology::default(),
         has_volumes: true,
         framework: &framework,
         quorate: std::slice::from_ref(&framework),

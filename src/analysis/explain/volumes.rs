@@ -130,7 +130,7 @@ pub(super) fn misplaced(
         false => format!("{remedy}. Keep the claim {claim}, because other pods may need it"),
     };
     let nodes = Some(fits_without_claims(question, pod)).filter(|nodes| *nodes > 0)?;
-    let member = PendingMember::of(view, question.presets, pod);
+    let member = PendingMember::of(question, pod);
     let procedure = member.and_then(|member| member.replacement(replay).ok()).unwrap_or_default();
     Some(SuggestedChange { nodes, ..change(question, cause, vec![by_hand(text, &procedure)]) })
 }
@@ -223,7 +223,7 @@ pub(super) fn replacement(
     if question.node.is_some() {
         return None;
     }
-    let member = PendingMember::of(question.view, question.presets, pod)?;
+    let member = PendingMember::of(question, pod)?;
 
     Some(match member.replacement(replay) {
         Ok(steps) => change(question, cause.to_owned(), steps),
@@ -234,7 +234,9 @@ pub(super) fn replacement(
             ) || (matches!(blocker, Blocker::NoBetterPlace(_))
                 && is_lost(question.view, pod));
             let other = can_yield.then(|| format!("{}, and ask again", blocker.remedy().text));
-            let step = Step::manual(instead)
+            let Step { text, manual, .. } = blocker.remedy();
+            let other = other.or(matches!(blocker, Blocker::KeepsVolume(_)).then_some(text));
+            let step = Step { manual, ..Step::manual(instead) }
                 .adding(Label::Risk, [format!("do not replace the volume, because {blocker}")])
                 .adding(Label::Or, other);
             let change = change(question, cause.to_owned(), vec![step]);

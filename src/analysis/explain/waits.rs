@@ -7,7 +7,6 @@ use crate::analysis::forecast::first_by_name;
 use crate::api::own_pod::{MEMBER, PLACEHOLDER_SCHEDULER};
 use crate::framework::{PREEMPTION, describe};
 use crate::model::all_of;
-use crate::placement::{FailureDomains, Topology};
 use crate::plugins::node_needs::that_has;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 use crate::steps::Step;
@@ -20,7 +19,7 @@ const PODS_NAMED_MAX: usize = 3;
 /// preempts pods to get one.
 pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     let view = question.view;
-    let domains = FailureDomains::of(view, &Topology::default());
+    let domains = question.domains();
     let waiting = Question::new(question.framework, view, &domains, pod);
     let landing = waiting.landing(view.nodes().present(), &mut |nodes| first_by_name(view, nodes));
     let Landing { node, victims, wait, .. } = landing.ok()?;

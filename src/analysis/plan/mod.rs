@@ -73,8 +73,7 @@ pub fn plan(
 ) -> (Plan, Vec<Planned>) {
     let domains = FailureDomains::of(question.view, question.topology);
     let today = ClusterStanding::of_namespace(question.view, &domains, question.namespace).groups;
-    let replay =
-        Replay::new(question.view, question.schedulers, question.pods).with_domains(&domains);
+    let replay = Replay::new(question.view, question.schedulers, question.pods, question.topology);
 
     let mut taken = BTreeSet::new();
     let remainders = today.iter().filter_map(|group| Remainder::of(question.view, group));
@@ -102,7 +101,12 @@ pub fn plan(
     let writer = PlanWriter {
         question,
         replay: &replay,
-        remedies: Remedies::new(question.presets, question.pods, question.view.snapshot()),
+        remedies: Remedies::new(
+            question.presets,
+            question.pods,
+            question.view.snapshot(),
+            &domains,
+        ),
         today: &today,
     };
     writer.plan(remainders, changes, &moves, &view, &afterwards, &blocked)

@@ -126,7 +126,7 @@ fn rebuild(
         let add = || format!("add a node{} in place of the lost one", that_has(pod));
         let remedy = volume.unwrap_or_else(add);
         let because = format!("{name} has lost its host, and fits on no other safe node");
-        return Err(Obstacle { because, remedy: Step::manual(remedy).into() });
+        return Err(Obstacle::new(because, Step::manual(remedy)));
     };
     let rebuild = Move {
         new_volumes: true,

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::planner::Moved;
 use super::{PlanQuestion, Planned};
-use crate::analysis::audit::{self, Finding, Obstacle, Remedies};
+use crate::analysis::audit::{self, Finding, FindingKind, Obstacle, Remedies};
 use crate::analysis::gist::Effect;
 use crate::analysis::replay::{Progress, Replay};
 use crate::analysis::verdict::unknown_databases;
@@ -15,7 +15,7 @@ use crate::api::moves::{REBUILD, SWITCHOVER};
 use crate::groups::{GroupKey, Primary};
 use crate::model::Str;
 use crate::moves::{self, Remainder, RoleChange};
-use crate::placement::{FailureDomains, GroupStanding, Stops};
+use crate::placement::{FailureDomains, Gap, GroupStanding, Stops};
 use crate::safety::Restriction;
 use crate::snapshot::{Member, View};
 use crate::steps::{self, Label, Step};
@@ -121,8 +121,8 @@ pub struct Move {
     pub until: String,
 }
 
-/// A database that the plan does not make safe: a single failure still stops it, it is down, or a
-/// lost member cannot be rebuilt.
+/// A database that the plan does not make safe: a single failure still stops it, it is down or has
+/// no primary, or a lost member cannot be rebuilt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Remaining {
@@ -415,13 +415,15 @@ impl PlanWriter<'_, '_> {
         afterwards: &[GroupStanding<'_>],
         blocked: &BTreeMap<GroupKey, Obstacle>,
     ) -> Vec<Remaining> {
-        let left = afterwards.iter().filter(|one| {
-            one.is_down()
-                || !stopping_names(one, &self.replay.domains).is_empty()
-                || blocked.contains_key(&one.key)
-        });
+        let is_unsafe = |group: &GroupStanding<'_>| {
+            group.is_down()
+                || !stopping_names(group, &self.replay.domains).is_empty()
+                || blocked.contains_key(&group.key)
+        };
+        let lacks_primary = |group: &GroupStanding<'_>| group.gaps.contains(&Gap::NoPrimary);
+        let left = afterwards.iter().filter(|group| is_unsafe(group) || lacks_primary(group));
         let mut left: Vec<GroupStanding<'_>> = left.cloned().collect();
-        left.sort_by_key(|group| !group.is_down());
+        left.sort_by_key(|group| (!group.is_down(), !lacks_primary(group)));
         if left.is_empty() {
             return Vec::new();
         }
@@ -438,7 +440,7 @@ impl PlanWriter<'_, '_> {
             seed: 0,
         };
         let findings = audit::findings_about(&question, &self.replay.domains, &left);
-        let remaining = left.iter().map(|group| {
+        let remaining = left.iter().filter_map(|group| {
             let name = group.key.to_string();
             let mut own = findings.iter().filter(|one| one.group.as_ref() == Some(&name));
             // The members that are down matter more than what would stop it after their recovery.
@@ -446,8 +448,11 @@ impl PlanWriter<'_, '_> {
                 Effect::OneFromStopping => group.tolerance == 0,
                 effect => group.is_down() && effect.is_outage(),
             });
-            let finding = outage.or_else(|| own.next());
-            remaining(group, &self.replay.domains, finding, blocked.get(&group.key))
+            // The audit has no such finding during a switchover or an installation.
+            let no_primary = own.clone().find(|one| one.kind == FindingKind::NoPrimary);
+            let finding = outage.or(no_primary).or_else(|| own.next());
+            (is_unsafe(group) || no_primary.is_some())
+                .then(|| remaining(group, &self.replay.domains, finding, blocked.get(&group.key)))
         });
         remaining.collect()
     }
@@ -460,7 +465,7 @@ fn remaining(
     blocked: Option<&Obstacle>,
 ) -> Remaining {
     let (because, steps) = match (blocked, finding) {
-        (Some(Obstacle { because, remedy }), _) => {
+        (Some(Obstacle { because, remedy, .. }), _) => {
             (because.clone(), vec![remedy.clone().adding(Label::Fix, ["then plan again"])])
         }
         (None, Some(finding)) => (finding.text.clone(), finding.remedy.steps.clone()),

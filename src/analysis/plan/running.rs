@@ -149,7 +149,7 @@ impl RunningMove {
     ) -> Result<(), Objection> {
         let view = question.view;
         let domains = FailureDomains::of(view, question.topology);
-        let replay = Replay::new(view, question.schedulers, question.pods).with_domains(&domains);
+        let replay = Replay::new(view, question.schedulers, question.pods, question.topology);
         if !steps.iter().any(|step| self.is_decisive(step)) {
             return Ok(replay.check(steps)?);
         }

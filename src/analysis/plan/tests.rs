@@ -207,7 +207,7 @@ fn nodes_that_do_not_help_are_closed_during_the_move() {
     assert_eq!(moves(&plan), ["zk-1 a1 c1"]);
     assert_eq!(plan.moves[0].cordoned, ["a1", "a2", "b1"]);
     let commands = &plan.moves[0].commands;
-    let taint = "kubectl taint nodes a1 a2 b1 quorate.dev/closed:NoSchedule";
+    let taint = "kubectl taint nodes a1 a2 b1 quorate.dev/closed-d67c36c3:NoSchedule";
     assert_eq!(commands[3], taint);
     assert_eq!(commands[commands.len() - 3], format!("{taint}-"));
 }

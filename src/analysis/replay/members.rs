@@ -4,14 +4,13 @@ use super::{Progress, Replay};
 use crate::analysis::controllers::for_filters;
 use crate::analysis::forecast::Scheduling;
 use crate::moves::{Members, crowded_members};
-use crate::placement::TopologyMemo;
 use crate::safety::{Blocker, Grant, Restriction, groups_of};
 use crate::snapshot::{PodInfo, View};
 
 impl Replay<'_> {
     /// Returns the input for a forecast.
-    pub(crate) fn scheduling<'s>(&'s self, topology: &'s TopologyMemo) -> Scheduling<'s> {
-        let Self { view, domains, controllers, schedulers, .. } = self;
+    pub(crate) fn scheduling(&self) -> Scheduling<'_> {
+        let Self { view, domains, topology, controllers, schedulers, .. } = self;
         Scheduling { view, domains, topology, controllers, schedulers: *schedulers }
     }
 

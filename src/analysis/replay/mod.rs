@@ -41,7 +41,7 @@ pub(crate) struct Replay<'a> {
     pub schedulers: Schedulers<'a>,
     pub domains: FailureDomains,
     pub controllers: Controllers<'a>,
-    topology: TopologyMemo,
+    pub topology: TopologyMemo,
     verdicts: RefCell<Verdicts>,
 }
 
@@ -50,22 +50,16 @@ impl<'a> Replay<'a> {
         view: &'a View<'a>,
         schedulers: Schedulers<'a>,
         pods: &'a [api::Pod],
+        topology: &Topology,
     ) -> Self {
-        let domains = FailureDomains::of(view, &Topology::default());
         Self {
             view,
             schedulers,
-            domains,
+            domains: FailureDomains::of(view, topology),
             controllers: Controllers::new(view, pods),
-            topology: TopologyMemo::default(),
+            topology: TopologyMemo::new(topology.clone()),
             verdicts: RefCell::default(),
         }
-    }
-
-    /// Replaces the default failure domains, which come from well-known node labels, with
-    /// `domains`.
-    pub(crate) fn with_domains(self, domains: &FailureDomains) -> Self {
-        Self { domains: domains.clone(), ..self }
     }
 
     /// Fails at the first step that would stop a database, lose data or be refused.
@@ -336,7 +330,7 @@ impl<'a> Replay<'a> {
     /// Returns a forecast of the cluster after the steps so far, with this pod removed from its
     /// node.
     fn forecast_without(&self, progress: &Progress, pod: &PodInfo) -> Forecast<'_> {
-        let start = self.scheduling(&self.topology).forecast(&NodeSet::default(), 0);
+        let start = self.scheduling().forecast(&NodeSet::default(), 0);
         let mut forecast = start.after(progress.overlay.clone(), progress.quotas.clone());
         forecast.remove(&Arc::new(pod.clone()));
         forecast

@@ -47,15 +47,17 @@ struct Operator {
     pods: Option<DerivePods>,
 }
 
+pub(crate) const CLOUDNATIVE_PG: &str = "cloudnative-pg";
+
 #[rustfmt::skip]
 const OPERATORS: &[Operator] = &[
     row("aerospike", "AerospikeCluster.asdb.aerospike.com", rules::aerospike),
     row("clickhouse-altinity", "ClickHouseInstallation.clickhouse.altinity.com", rules::altinity),
     row("clickhouse-altinity", "ClickHouseKeeperInstallation.clickhouse-keeper.altinity.com",
         rules::altinity),
-    row("cloudnative-pg", "Cluster.postgresql.cnpg.io", rules::cloudnative_pg)
+    row(CLOUDNATIVE_PG, "Cluster.postgresql.cnpg.io", rules::cloudnative_pg)
         .with_pods(pods::cloudnative_pg),
-    row("cloudnative-pg", "Pooler.postgresql.cnpg.io", |_| None).with_pods(pods::pooler),
+    row(CLOUDNATIVE_PG, "Pooler.postgresql.cnpg.io", |_| None).with_pods(pods::pooler),
     row("crunchy-postgres", "PostgresCluster.postgres-operator.crunchydata.com", rules::crunchy)
         .with_pods(|object, _| pods::patroni(object, false)),
     row("elasticsearch-eck", "Elasticsearch.elasticsearch.k8s.elastic.co", elasticsearch::rule)

@@ -18,7 +18,7 @@ use crate::moves::{Call, CallResult, Caller, Executor, Next, Observed, Output, i
 use crate::placement::FailureDomains;
 use crate::safety::admission::are_rules_unread;
 use crate::scheduler::Op;
-use crate::steps::{Action, Command, Step};
+use crate::steps::{Action, Closing, Command, Step};
 
 /// How long the members may take to be ready for long enough.
 const SETTLING_MAX: Duration = Duration::from_secs(60 * 60);
@@ -36,6 +36,8 @@ pub(super) struct Execution<'a> {
     limit: TimeLimit,
     /// The nodes that this process has closed, or may have.
     closed: Vec<Str>,
+    /// The key of their taint.
+    taint: Str,
 }
 
 /// Each look has replayed the steps before the executor is asked.
@@ -64,6 +66,7 @@ impl<'a> Execution<'a> {
             has_departed: false,
             limit: TimeLimit::from_now(SETTLING_MAX),
             closed: Vec::new(),
+            taint: Str::default(),
         }
     }
 
@@ -153,7 +156,8 @@ impl<'a> Execution<'a> {
         live.look(|question, objects| Ok(running.check(left, question, &objects.moves)?))?;
 
         match &step.action {
-            Action::Taint { nodes, remove: false, .. } => {
+            Action::Taint { nodes, remove: false, closing: Closing::Taint(key) } => {
+                self.taint = key.clone();
                 nodes.iter().try_for_each(|node| self.close(node))
             }
             Action::Taint { remove: true, .. } => self.open_all(),
@@ -332,7 +336,7 @@ impl<'a> Execution<'a> {
 
     fn close(&mut self, node: &Str) -> anyhow::Result<()> {
         self.live.stop_if_interrupted()?;
-        let result = self.live.session.close(node);
+        let result = self.live.session.close(node, &self.taint);
         if matches!(result, Ok(true) | Err(WriteError::Unanswered(_))) {
             self.closed.push(node.clone());
         }
@@ -343,7 +347,7 @@ impl<'a> Execution<'a> {
     fn open_all(&mut self) -> anyhow::Result<()> {
         let mut failure = Ok(());
         self.closed.retain(|node| {
-            let Err(error) = self.live.session.open(node) else { return false };
+            let Err(error) = self.live.session.open(node, &self.taint) else { return false };
             failure = Err(error).with_context(|| format!("failed to allow new pods on {node}"));
             true
         });
@@ -374,7 +378,7 @@ impl Drop for Execution<'_> {
         warn(format_args!("{error:#}"));
 
         let invocation = self.live.args.scope.invocation();
-        let [_, open] = Step::taint(&self.closed);
+        let [_, open] = Step::taint(&self.closed, &self.taint);
         for command in &open.commands {
             warn(format_args!("run this yourself: {}", invocation.line(command)));
         }

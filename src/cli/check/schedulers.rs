@@ -1,12 +1,14 @@
 //! The checks of other parts of scheduling that get in the way of Quorate.
 
+use std::collections::BTreeMap;
+
 use super::{NAMES_SHOWN_MAX, add_extender};
 use crate::analysis::extenders::renamed;
 use crate::api::pod::NEEDS_EXTENDER;
-use crate::api::{Node, Object, Objects};
+use crate::api::{Object, Objects};
 use crate::config::SCHEDULER_NAME;
 use crate::framework::extender_resource;
-use crate::model::{CLOSED_KEY, Str, all_of};
+use crate::model::{Str, all_of};
 use crate::report::AdvisedCheck;
 use crate::snapshot::{Extenders, PodInfo, Snapshot};
 use crate::steps::Step;
@@ -27,21 +29,24 @@ pub(super) fn check(objects: &Objects, configured: &Extenders) -> Vec<AdvisedChe
         ));
         AdvisedCheck::problem("other schedulers", text, step)
     });
-    let others = [extenders(objects, configured), failing_calls(objects), closed_nodes(objects)];
-    renamed.chain(others.into_iter().flatten()).collect()
+    let others = [extenders(objects, configured), failing_calls(objects)];
+    renamed.chain(others.into_iter().flatten()).chain(closed_nodes(objects)).collect()
 }
 
-/// The taints of a move, which stay if its command is killed.
-fn closed_nodes(objects: &Objects) -> Option<AdvisedCheck> {
-    let is_closed = |node: &&Node| node.spec.taints.iter().any(|taint| *taint.key == *CLOSED_KEY);
-    let names: Vec<Str> =
-        objects.nodes.iter().filter(is_closed).map(|node| node.metadata.name.clone()).collect();
-    names.first()?;
-
-    let text = format!("a move keeps new pods off {}", all_of(&names, NAMES_SHOWN_MAX));
-    let [_, open] = Step::taint(&names);
-    let step = open.worded("unless a move is running, remove the taint");
-    Some(AdvisedCheck::problem("closed nodes", text, step))
+/// The taints of moves, which stay if their commands are killed.
+fn closed_nodes(objects: &Objects) -> impl Iterator<Item = AdvisedCheck> {
+    let mut by_key: BTreeMap<&Str, Vec<Str>> = BTreeMap::new();
+    for node in &objects.nodes {
+        for taint in node.spec.taints.iter().filter(|taint| taint.is_closing()) {
+            by_key.entry(&taint.key).or_default().push(node.metadata.name.clone());
+        }
+    }
+    by_key.into_iter().map(|(key, names)| {
+        let text = format!("a move keeps new pods off {}", all_of(&names, NAMES_SHOWN_MAX));
+        let [_, open] = Step::taint(&names, key);
+        let step = open.worded("unless that move is running, remove the taint");
+        AdvisedCheck::problem("closed nodes", text, step)
+    })
 }
 
 /// Pods that wait for Quorate, and need an extender that it does not have.

@@ -11,7 +11,7 @@ pub(in crate::groups) const NO_LEARNER: &str = "no member is a learner";
 pub(super) const ETCD: Engine = Engine {
     name: "etcd",
     title: "etcd",
-    manual: Some("https://etcd.io/docs/latest/op-guide/runtime-configuration"),
+    manual: |_| Some("https://etcd.io/docs/latest/op-guide/runtime-configuration"),
     images: &["etcd"],
     tested: true,
     check: Check::Exec(&["etcdctl", "member", "list"]),
@@ -29,7 +29,9 @@ pub(super) const ETCD: Engine = Engine {
 pub(super) const ZOOKEEPER: Engine = Engine {
     name: "zookeeper",
     title: "ZooKeeper",
-    manual: Some("https://zookeeper.apache.org/doc/current/zookeeperAdmin.html#sc_troubleshooting"),
+    manual: |_| {
+        Some("https://zookeeper.apache.org/doc/r3.9.7/zookeeperAdmin.html#sc_troubleshooting")
+    },
     images: &["zookeeper", "cp-zookeeper", "kubernetes-zookeeper"],
     tested: true,
     check: Check::Exec(&["zkCli.sh", "config"]),
@@ -46,10 +48,12 @@ pub(super) const ZOOKEEPER: Engine = Engine {
 pub(super) const CONSUL: Engine = Engine {
     name: "consul",
     title: "Consul",
-    manual: Some(
-        "https://developer.hashicorp.com/consul/tutorials/datacenter-operations\
+    manual: |_| {
+        Some(
+            "https://developer.hashicorp.com/consul/tutorials/datacenter-operations\
          /add-remove-servers",
-    ),
+        )
+    },
     images: &["consul", "consul-enterprise"],
     check: Check::Exec(&["consul", "operator", "raft", "list-peers"]),
     needs: |_| majority("servers", "The servers are one Raft group.", "all servers vote"),
@@ -81,7 +85,7 @@ pub(super) const NATS: Engine = Engine {
 pub(super) const RABBITMQ: Engine = Engine {
     name: "rabbitmq",
     title: "RabbitMQ",
-    manual: Some("https://www.rabbitmq.com/docs/quorum-queues#member-management"),
+    manual: |_| Some("https://www.rabbitmq.com/docs/quorum-queues#member-management"),
     images: &["rabbitmq"],
     tested: true,
     check: Check::Exec(&["rabbitmqctl", "list_queues", "name", "type", "members"]),

@@ -9,10 +9,12 @@ use crate::groups::terms::Fact;
 pub(super) const KAFKA: Engine = Engine {
     name: "kafka",
     title: "Kafka",
-    manual: Some(
-        "https://github.com/apache/kafka/blob/HEAD/docs/operations\
+    manual: |_| {
+        Some(
+            "https://github.com/apache/kafka/blob/HEAD/docs/operations\
          /hardware-and-os.md#replace-kraft-controller-disk",
-    ),
+        )
+    },
     images: &["kafka", "kafka-native", "cp-kafka", "cp-enterprise-kafka", "cp-server"],
     check: Check::Exec(&["kafka-topics.sh", "--bootstrap-server=localhost:9092", "--describe"]),
     awareness: Some("set broker.rack to the zone, and reassign the partitions"),

@@ -50,8 +50,9 @@ pub(crate) struct Engine {
     pub awareness: Option<&'static str>,
     /// How a member that has lost its volume joins again, if a new volume alone is not enough.
     pub rejoining: Option<&'static str>,
-    /// The page of its manual that comes closest to replacing the disk of a member.
-    pub manual: Option<&'static str>,
+    /// The page of its manual that comes closest to replacing the disk of a member. None for a
+    /// related product or a setup that the page does not describe: its steps could do harm there.
+    manual: fn(&Server<'_>) -> Option<&'static str>,
     /// The name suffixes that distinguish the workloads of one database, such as `broker` in
     /// `kafka-broker`.
     pub(super) suffixes: &'static [&'static str],
@@ -92,7 +93,7 @@ const fn engine(restart: Restart, election: Election) -> Engine {
         check: Check::None,
         awareness: None,
         rejoining: None,
-        manual: None,
+        manual: |_| None,
         suffixes: &[],
         needs: |_| Vec::new(),
         questions: |_| Vec::new(),
@@ -163,6 +164,17 @@ impl Engine {
     ) -> Election {
         let server = Server::of_pod(software, labels, workload, preset);
         (self.other_election)(&server).unwrap_or(self.election)
+    }
+
+    /// The arguments are those of [`Software::questions`].
+    pub(crate) fn manual_of(
+        &self,
+        software: Option<&Software>,
+        labels: &Labels,
+        workload: &str,
+        preset: Option<&Packaging>,
+    ) -> Option<&'static str> {
+        (self.manual)(&Server::of_pod(software, labels, workload, preset))
     }
 
     pub(super) fn needs_of(&self, server: &Server<'_>) -> Vec<Need> {

@@ -9,7 +9,7 @@ use crate::groups::terms::Counting;
 pub(super) const MONGODB: Engine = Engine {
     name: "mongodb",
     title: "MongoDB",
-    manual: Some("https://www.mongodb.com/docs/manual/tutorial/resync-replica-set-member/"),
+    manual: |_| Some("https://www.mongodb.com/docs/manual/tutorial/resync-replica-set-member/"),
     images: &[
         "mongo",
         "mongodb",

@@ -12,7 +12,11 @@ use crate::groups::{MEMBERS_MAX, Rule};
 pub(super) const REDIS: Engine = Engine {
     name: "redis",
     title: "Redis, Valkey, with Sentinel or Cluster",
-    manual: Some("https://redis.io/docs/latest/operate/oss_and_stack/management/replication"),
+    manual: |server| {
+        let applies = !server.image().starts_with("valkey");
+        applies
+            .then_some("https://redis.io/docs/latest/operate/oss_and_stack/management/replication")
+    },
     images: &[
         "redis",
         "redis-cluster",

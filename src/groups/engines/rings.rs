@@ -9,10 +9,13 @@ use crate::groups::terms::Fact;
 pub(super) const GRAFANA: Engine = Engine {
     name: "grafana",
     title: "Loki, Mimir, Tempo, Pyroscope, Cortex",
-    manual: Some(
-        "https://grafana.com/docs/mimir/latest/manage/run-production-environment/scaling-out\
+    manual: |server| {
+        let applies = ["mimir", "enterprise-metrics"].contains(&server.image());
+        applies.then_some(
+            "https://grafana.com/docs/mimir/latest/manage/run-production-environment/scaling-out\
          /",
-    ),
+        )
+    },
     images: &[
         "loki",
         "mimir",
@@ -33,7 +36,7 @@ pub(super) const GRAFANA: Engine = Engine {
 pub(super) const THANOS: Engine = Engine {
     name: "thanos",
     title: "Thanos Receive",
-    manual: Some("https://thanos.io/tip/components/receive.md/"),
+    manual: |_| Some("https://thanos.io/tip/components/receive.md/"),
     images: &["thanos"],
     check: Check::Get(10902, "/api/v1/status/flags"),
     awareness: Some("use the algorithm ketama, and give each endpoint of the hashring its zone"),

@@ -9,10 +9,13 @@ use crate::groups::terms::Fact;
 pub(super) const ELASTICSEARCH: Engine = Engine {
     name: "elasticsearch",
     title: "Elasticsearch, OpenSearch",
-    manual: Some(
-        "https://www.elastic.co/docs/deploy-manage/maintenance\
+    manual: |server| {
+        let applies = server.image() != "opensearch";
+        applies.then_some(
+            "https://www.elastic.co/docs/deploy-manage/maintenance\
          /add-and-remove-elasticsearch-nodes",
-    ),
+        )
+    },
     images: &["elasticsearch", "elasticsearch-oss", "opensearch"],
     check: Check::Get(9200, "/_cat/shards"),
     awareness: Some(

@@ -9,10 +9,13 @@ use crate::groups::terms::Fact;
 pub(super) const CASSANDRA: Engine = Engine {
     name: "cassandra",
     title: "Cassandra, ScyllaDB",
-    manual: Some(
-        "https://cassandra.apache.org/doc/latest/cassandra/managing/operating\
+    manual: |server| {
+        let applies = !server.image().starts_with("scylla");
+        applies.then_some(
+            "https://cassandra.apache.org/doc/latest/cassandra/managing/operating\
          /topo_changes.html",
-    ),
+        )
+    },
     images: &["cassandra", "cass-management-api", "scylla", "scylladb"],
     check: Check::Exec(&["nodetool", "describecluster"]),
     awareness: Some("give each zone a rack, and use NetworkTopologyStrategy"),
@@ -23,7 +26,9 @@ pub(super) const CASSANDRA: Engine = Engine {
 pub(super) const COCKROACHDB: Engine = Engine {
     name: "cockroachdb",
     title: "CockroachDB",
-    manual: Some("https://www.cockroachlabs.com/docs/stable/node-shutdown?filters=decommission"),
+    manual: |_| {
+        Some("https://www.cockroachlabs.com/docs/stable/node-shutdown?filters=decommission")
+    },
     images: &["cockroach", "cockroachdb"],
     check: Check::Exec(&["cockroach", "sql", "--execute=show all zone configurations"]),
     awareness: Some("start each node with its zone in --locality"),
@@ -34,7 +39,7 @@ pub(super) const COCKROACHDB: Engine = Engine {
 pub(super) const YUGABYTEDB: Engine = Engine {
     name: "yugabytedb",
     title: "YugabyteDB",
-    manual: Some("https://docs.yugabyte.com/stable/troubleshoot/cluster/replace_tserver"),
+    manual: |_| Some("https://docs.yugabyte.com/stable/troubleshoot/cluster/replace_tserver"),
     images: &["yugabyte"],
     check: Check::Get(7000, "/api/v1/cluster-config"),
     awareness: Some("start each server with its zone in --placement_zone"),
@@ -46,10 +51,13 @@ pub(super) const YUGABYTEDB: Engine = Engine {
 pub(super) const CLICKHOUSE: Engine = Engine {
     name: "clickhouse",
     title: "ClickHouse, with Keeper",
-    manual: Some(
-        "https://clickhouse.com/docs/en/engines/table-engines/mergetree-family\
+    manual: |server| {
+        let applies = server.image() != "clickhouse-keeper";
+        applies.then_some(
+            "https://clickhouse.com/docs/en/engines/table-engines/mergetree-family\
          /replication#recovery-after-complete-data-loss",
-    ),
+        )
+    },
     images: &["clickhouse", "clickhouse-server", "clickhouse-keeper"],
     check: Check::Exec(&["clickhouse-client", "--query=select * from system.clusters"]),
     suffixes: &["keeper"],
@@ -60,10 +68,12 @@ pub(super) const CLICKHOUSE: Engine = Engine {
 pub(super) const MINIO: Engine = Engine {
     name: "minio",
     title: "MinIO",
-    manual: Some(
-        "https://min.io/docs/minio/linux/operations/data-recovery\
+    manual: |_| {
+        Some(
+            "https://min.io/docs/minio/linux/operations/data-recovery\
          /recover-after-drive-failure.html",
-    ),
+        )
+    },
     images: &["minio"],
     check: Check::Exec(&["mc", "admin", "info", "local"]),
     needs: minio,

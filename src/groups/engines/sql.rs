@@ -13,7 +13,7 @@ pub(in crate::groups) const ASYNCHRONOUS: &str = "replication is asynchronous";
 pub(super) const POSTGRESQL: Engine = Engine {
     name: "postgresql",
     title: "PostgreSQL, with Patroni or repmgr",
-    manual: Some("https://postgresql.org/docs/current/warm-standby.html"),
+    manual: |_| Some("https://postgresql.org/docs/current/warm-standby.html"),
     images: &[
         "postgres",
         "postgresql",
@@ -46,7 +46,10 @@ pub(super) const POSTGRESQL: Engine = Engine {
 pub(super) const MYSQL: Engine = Engine {
     name: "mysql",
     title: "MySQL, MariaDB, with Galera or group replication",
-    manual: Some("https://dev.mysql.com/doc/en/replication-howto-additionalslaves.html"),
+    manual: |server| {
+        let applies = !server.image().starts_with("mariadb") && galera_or_group(server).is_none();
+        applies.then_some("https://dev.mysql.com/doc/en/replication-howto-additionalslaves.html")
+    },
     images: &[
         "mysql",
         "mysql-server",

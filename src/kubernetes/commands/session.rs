@@ -16,7 +16,7 @@ use super::listing::{ListError, Listing};
 use crate::kubernetes::connection::{Connection, Purpose, describe};
 use crate::kubernetes::requests::{self, MERGE_PATCH, Written};
 use crate::kubernetes::untyped::{ask_json, items};
-use crate::model::{CLOSED_KEY, NO_SCHEDULE};
+use crate::model::NO_SCHEDULE;
 use crate::scheduler::Op;
 use crate::steps::url_segment;
 
@@ -83,14 +83,14 @@ impl Session {
         Changes::since(listing, &self.client, &self.runtime)
     }
 
-    /// Keeps new pods off a node. Returns false if it was closed already.
-    pub(crate) fn close(&self, node: &str) -> Result<bool, WriteError> {
-        self.change_node(node, |spec| changed_spec(spec, true))
+    /// Keeps new pods off a node. Returns false if it has the taint with this key already.
+    pub(crate) fn close(&self, node: &str, key: &str) -> Result<bool, WriteError> {
+        self.change_node(node, |spec| changed_spec(spec, key, true))
     }
 
     /// Allows new pods on a node again, if it still exists.
-    pub(crate) fn open(&self, node: &str) -> Result<(), WriteError> {
-        match self.change_node(node, |spec| changed_spec(spec, false)) {
+    pub(crate) fn open(&self, node: &str, key: &str) -> Result<(), WriteError> {
+        match self.change_node(node, |spec| changed_spec(spec, key, false)) {
             Err(WriteError::Refused { code: NOT_FOUND, .. }) => Ok(()),
             result => result.map(drop),
         }
@@ -148,10 +148,10 @@ impl WriteError {
 }
 
 /// The patch that closes or opens a node; none if it is in that state.
-fn changed_spec(spec: &Value, close: bool) -> Option<Value> {
-    let is_ours = |taint: &Value| taint["key"] == CLOSED_KEY && taint["effect"] == NO_SCHEDULE;
+fn changed_spec(spec: &Value, key: &str, close: bool) -> Option<Value> {
+    let is_ours = |taint: &Value| taint["key"] == key && taint["effect"] == NO_SCHEDULE;
     let (ours, mut taints): (Vec<_>, Vec<_>) = items(&spec["taints"]).cloned().partition(is_ours);
-    taints.extend(close.then(|| json!({"key": CLOSED_KEY, "effect": NO_SCHEDULE})));
+    taints.extend(close.then(|| json!({"key": key, "effect": NO_SCHEDULE})));
     (ours.is_empty() == close).then(|| json!({"taints": taints}))
 }
 
@@ -161,14 +161,14 @@ mod tests {
 
     #[test]
     fn a_taint_is_added_once_and_leaves_the_other_taints_alone() {
-        let other = json!({"key": "busy", "effect": "NoSchedule"});
+        let key = "quorate.dev/closed-1";
+        let other = json!({"key": "quorate.dev/closed-2", "effect": "NoSchedule"});
         let open = json!({"taints": [other]});
-        let closed =
-            json!({"taints": [other, {"key": "quorate.dev/closed", "effect": "NoSchedule"}]});
+        let closed = json!({"taints": [other, {"key": key, "effect": "NoSchedule"}]});
 
-        assert_eq!(changed_spec(&open, true), Some(closed.clone()));
-        assert_eq!(changed_spec(&closed, true), None);
-        assert_eq!(changed_spec(&closed, false), Some(open.clone()));
-        assert_eq!(changed_spec(&open, false), None);
+        assert_eq!(changed_spec(&open, key, true), Some(closed.clone()));
+        assert_eq!(changed_spec(&closed, key, true), None);
+        assert_eq!(changed_spec(&closed, key, false), Some(open.clone()));
+        assert_eq!(changed_spec(&open, key, false), None);
     }
 }

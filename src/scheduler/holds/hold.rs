@@ -10,6 +10,7 @@ use super::properties::Properties;
 use super::raising::{RAISED_SUFFIX, Raise};
 use super::successors::Readiness;
 use crate::api::hold::HeldRoom;
+use crate::api::is_default_scheduler;
 use crate::cache::Cache;
 use crate::framework::Framework;
 use crate::model::{Instant, PodKey, Resources, Str};
@@ -144,7 +145,7 @@ impl Hold {
     pub(super) fn barrier(
         &mut self,
         cache: &Cache,
-        framework: &Framework,
+        frameworks: &BTreeMap<Str, Arc<Framework>>,
         changes: u64,
         now: Instant,
     ) -> Barrier {
@@ -171,8 +172,12 @@ impl Hold {
             let is_harmful = overlap.invites_preemption(self.model.template.priority);
             return if is_harmful { Barrier::Unneeded } else { Barrier::Full };
         }
-        let mut look =
-            Look { barrier: overlap.barrier(framework), at: now, changes, lowered_at: None };
+        let Some(framework) = frameworks.values().next() else { return Barrier::Unneeded };
+        let scheduler = &self.model.template.scheduler_name;
+        let profile = frameworks.get(scheduler);
+        let preempts = profile.map_or(is_default_scheduler(scheduler), |it| it.preempts());
+        let barrier = overlap.barrier(framework, preempts);
+        let mut look = Look { barrier, at: now, changes, lowered_at: None };
 
         if let Some(earlier) = earlier
             && let Some(priority) = earlier.barrier.priority(&self.model)

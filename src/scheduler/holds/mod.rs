@@ -278,8 +278,7 @@ impl Scheduler {
         let freed = self.holds.table.values_mut().filter_map(|hold| hold.freed.take());
         freed.collect::<Vec<_>>().iter().for_each(|pod| self.wake_after_removal(pod, now));
         self.decide_raises(now);
-        let framework = self.frameworks.values().next()?;
-        let due = self.holds.order_pods(&mut self.keeper, &self.cache, framework, now);
+        let due = self.holds.order_pods(&mut self.keeper, &self.cache, &self.frameworks, now);
         due.into_iter().chain(self.holds.next_end).min()
     }
 

@@ -1,5 +1,6 @@
 //! Requests the pods that the holds need, and takes over the hold pods of an earlier leader.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
@@ -64,7 +65,7 @@ impl Holds {
         &mut self,
         keeper: &mut Keeper,
         cache: &Cache,
-        framework: &Framework,
+        frameworks: &BTreeMap<Str, Arc<Framework>>,
         now: Instant,
     ) -> Option<Instant> {
         let HoldSettings { namespace, priority_class, .. } = self.settings.as_ref()?;
@@ -77,7 +78,7 @@ impl Holds {
         let mut orders = Orders { keeper, cache, namespace, names, set: Vec::new(), now };
         let mut spare = HOLDS_MAX.saturating_sub(self.table.len());
         for hold in self.table.values_mut() {
-            let barrier = hold.barrier(cache, framework, self.changes, now);
+            let barrier = hold.barrier(cache, frameworks, self.changes, now);
             let Hold { room, model, pod_name, .. } = &*hold;
             let second = match &barrier {
                 Barrier::Full | Barrier::Unneeded => None,

@@ -50,14 +50,16 @@ pub(super) struct Overlap<'a> {
 }
 
 impl Overlap<'_> {
-    pub(super) fn barrier(&self, framework: &Framework) -> Barrier {
+    /// `preempts` says whether the scheduler of the member has preemption.
+    pub(super) fn barrier(&self, framework: &Framework, preempts: bool) -> Barrier {
         if !self.will_fit() {
             return Barrier::Unneeded;
         }
         let own = self.member.template.priority;
         let mut rival = self.highest_rival(framework, own);
         let is_essential = Properties::of(self.room.purpose).is_essential;
-        let is_at_risk = rival.is_some_and(|it| !(is_essential && self.can_take_back(it)));
+        let is_at_risk =
+            rival.is_some_and(|it| !(is_essential && self.can_take_back(it, preempts)));
         let without_hold = if is_at_risk { Barrier::Harmful } else { Barrier::Unneeded };
         while let Some(pod) = rival {
             let priority = pod.template.priority;
@@ -76,12 +78,12 @@ impl Overlap<'_> {
 
     /// Whether the member could preempt whichever pod takes its place, up to the priority of the
     /// `highest`. A move needs its old place only if it fails, so it can then do without a barrier.
-    fn can_take_back(&self, highest: &PodInfo) -> bool {
+    fn can_take_back(&self, highest: &PodInfo, preempts: bool) -> bool {
         let mut others = self
             .view
             .waiting(self.member)
             .filter(|pod| is_default_scheduler(&pod.template.scheduler_name));
-        highest.template.priority < self.member.template.priority
+        preempts && highest.template.priority < self.member.template.priority
             && self.member.spec.preemption_policy.as_deref() != Some("Never")
             // Quorate may have to spare a member of another database.
             && others.all(|pod| self.view.memberships(pod).is_empty())

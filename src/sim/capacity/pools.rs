@@ -8,6 +8,7 @@ use crate::model::{Resources, Str};
 use crate::placement::{HOST, ZONE};
 use crate::sim::experiment::POOL;
 use crate::sim::new_node::new_node_like;
+use crate::snapshot::NodeInfo;
 
 /// The labels that name the pool of a node, the most telling one first.
 const POOL_LABELS: [&str; 10] = [
@@ -48,8 +49,14 @@ impl<'a> Pool<'a> {
         keys.extend(levels.cloned());
         keys.remove(HOST);
 
+        // A zone that is down gets no new nodes.
+        let zone_of = |node: &'a api::Node| node.metadata.labels.get(ZONE);
+        let working = cluster.nodes.iter().filter(|node| !NodeInfo::new(node).is_not_ready());
+        let open: BTreeSet<&Str> = working.filter_map(zone_of).collect();
+        let is_open = |node: &&'a api::Node| zone_of(node).is_none_or(|zone| open.contains(zone));
+
         let mut pools = BTreeMap::new();
-        for template in cluster.nodes.iter().filter(|node| is_usable(node)) {
+        for template in cluster.nodes.iter().filter(is_open).filter(|node| is_usable(node)) {
             let ObjectMeta { labels, name: node, .. } = &template.metadata;
             let name = POOL_LABELS.iter().find_map(|key| labels.get(key));
             let zone = labels.get(ZONE).cloned().unwrap_or_default();

@@ -221,6 +221,7 @@ pub(super) fn advice_for_third(objects: &Objects) -> String {
     let quorate = frameworks.schedulers().quorate;
     let explanation = explain(
         &ExplainQuestion {
+            topology: &Topology::default(),
             framework: &quorate[0],
             quorate,
             view: &snapshot(objects).view(),

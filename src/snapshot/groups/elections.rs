@@ -1,7 +1,7 @@
 //! Finds out whether the database of a member can promote a stale one.
 
 use super::Group;
-use crate::groups::{Election, Engine, Membership, Rule, is_set_of_arbiters};
+use crate::groups::{Definition, Election, Engine, Membership, Rule, is_set_of_arbiters};
 use crate::snapshot::PodInfo;
 
 impl Group {
@@ -28,7 +28,7 @@ impl Group {
         let declared = self.settings.as_ref().and_then(|settings| settings.election);
         declared.or(terms.election).or_else(|| {
             let software = pod.template.software.as_deref();
-            let engine = terms.engine.and_then(Engine::named).or_else(|| software?.engine())?;
+            let engine = pod.engine(&membership.definition)?;
             let workload = pod.parent().map_or("", |owner| &owner.name);
             Some(engine.election_of(
                 software,
@@ -43,5 +43,13 @@ impl Group {
         let mut sets = self.sets.keys().chain(self.pods().filter_map(|pod| pod.stateful_set()));
         self.count_arbiters(membership.definition.terms.counting) > 0
             || sets.any(|name| is_set_of_arbiters(name))
+    }
+}
+
+impl PodInfo {
+    /// The engine that the preset names, or else that of the image.
+    pub(super) fn engine(&self, definition: &Definition) -> Option<&'static Engine> {
+        let of_image = || self.template.software.as_ref()?.engine();
+        definition.terms.engine.and_then(Engine::named).or_else(of_image)
     }
 }

@@ -253,6 +253,7 @@ impl Adviser {
                     quorate,
                     presets,
                     objects,
+                    topology,
                     view: &view.with(Overlay { removed, ..Overlay::default() }),
                     pod: &pod,
                     node: Some(&node).filter(|node| !node.is_empty()),

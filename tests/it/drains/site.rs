@@ -197,6 +197,12 @@ impl Site {
         self
     }
 
+    /// A StatefulSet without an operator, of which only the image tells the engine.
+    pub fn plain(mut self, name: &str, image: &str, members: &str) -> Self {
+        self.stateful_set((name, image), members, &json!({"app": name}), |_| json!({}));
+        self
+    }
+
     /// `shop/orders`, whose first member is the primary.
     pub fn cloudnative_pg(mut self, members: &str, operator: &str) -> Self {
         let size = count(members);

@@ -66,11 +66,6 @@ fn advice_names_the_object_of_the_user_and_a_field_that_it_has() {
     let kafka = remedy("26-strimzi-controllers-together", "streams/orders/controllers");
     assert_eq!(kafka["resource"], "Kafka orders");
     assert_eq!(kafka["field"], "spec.kafka.template.pod.topologySpreadConstraints");
-    // No command shows whether a controller has caught up, so a person replaces it.
-    let replace =
-        "kubectl annotate --namespace streams pod/orders-ctl-1 strimzi.io/delete-pod-and-pvc=true";
-    assert!(kafka["steps"].to_string().contains(replace), "{kafka:#}");
-    assert!(!kafka["commands"].to_string().contains(replace), "{kafka:#}");
 
     let labels = json!({
         "app.kubernetes.io/component": "tikv",
@@ -162,7 +157,9 @@ fn a_new_volume_is_on_a_node_that_helps_the_whole_database() {
 
 #[test]
 fn a_member_moves_before_racks_get_hosts_of_their_own() {
-    let remedy = remedy("07-cassandra-rack-pdb", "k8ssandra/shop/dc1");
+    let dump = Dump::case("07-cassandra-rack-pdb");
+    let dump = dump.with("PersistentVolume", |volume| volume["spec"]["nodeAffinity"] = Value::Null);
+    let remedy = &dump.finding("quorumInDomain")["remedy"];
     let text = remedy["text"].as_str().unwrap();
     let (before, after) = text.split_once("give each rack hosts of its own").unwrap();
     assert!(before.contains("shop-dc1-r3-sts-0"), "{text}");

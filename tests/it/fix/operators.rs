@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::command::Dump;
-use crate::fix::reader::{list, text};
+use crate::command::{Dump, check_json};
+use crate::fix::reader::list;
 
 fn remedies(report: &Value, field: &str) -> String {
     Vec::from_iter(list(&report[field]).map(|it| it["remedy"].to_string())).join("\n")
@@ -67,6 +67,5 @@ fn why_starts_with_an_old_member_that_exists() {
 #[test]
 fn a_new_volume_is_not_filled_from_copies_that_may_not_exist() {
     let report = Dump::of("reports/solr-one-copy").json("why db/search-solrcloud-5");
-    let advice = text(&report["unblock"][0]["change"]);
-    assert!(advice.contains("may have no copy") && !advice.contains("copies it"), "{advice}");
+    check_json(&report["unblock"], &["may have the only copy of some data"], &["pvc/"]);
 }

@@ -174,7 +174,8 @@ fn a_refused_eviction_leaves_the_claim_and_no_taint() {
 
     let (is_done, calls) = with_kubectl(&script.join("\n"), "*'/eviction -f'*");
     assert!(!is_done && !calls.lines().any(|call| call.starts_with("delete")), "{calls}");
-    assert!(calls.lines().last().unwrap().ends_with("quorate.dev/closed:NoSchedule-"), "{calls}");
+    let taint = calls.lines().find(|call| call.starts_with("taint")).unwrap();
+    assert!(calls.trim_end().ends_with(&format!("{taint}-")), "{calls}");
 }
 
 #[test]

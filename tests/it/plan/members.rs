@@ -79,13 +79,7 @@ fn no_member_goes_to_a_node_without_its_driver() {
 }
 
 #[test]
-fn a_procedure_that_can_lose_data_is_left_to_a_person() {
-    for (file, warning) in [("rabbitmq.yaml", "classic queues"), ("scylla.yaml", "nodetool repair")]
-    {
-        let planned = json("plan", &["--snapshot", &case(file)])["moves"][0].take();
-        assert!(!planned["commands"].to_string().contains("kubectl delete"), "{planned:#}");
-        assert!(planned["steps"].to_string().contains(warning), "{planned:#}");
-    }
+fn a_procedure_with_a_caution_is_left_to_a_person_even_for_a_lost_volume() {
     let why = json("why shop/mq-server-0 --snapshot", &[&case("rabbitmq-lost-0.yaml")]);
     let lost = &why["unblock"][0];
     assert!(!lost["command"].to_string().contains("kubectl delete"), "{lost:#}");

@@ -68,8 +68,7 @@ pub fn dumps(folder: &Path) -> Vec<PathBuf> {
 fn findings_with_one_cause_share_a_card_that_only_leads_on() {
     let wanted = [
         "High: db/events and db/geo-pg would stop if zone b failed",
-        "Move 3 pods",
-        "for db/events: Strimzi advises this only after storage problems",
+        "For db/geo-pg, move 1 pod",
         "quorate plan",
         "nodes a-10-0-20-41, b-10-0-54-123 and b-10-0-71-164 cannot be drained",
         "32 more databases: 11 have no redundancy",
@@ -90,8 +89,10 @@ fn what_follows_from_an_outage_gets_a_line() {
 #[test]
 fn a_zone_that_is_down_is_one_card_of_why() {
     let answer = outage().ask("why");
-    answer.shows(&["24 databases have pods in a zone that is down"], &["irst fix pod", "taint"]);
-    assert_eq!(answer.text.matches("Stuck:").count(), 1);
+    answer.shows(&["24 databases have pods in a zone that is down"], &["irst fix pod", "Run:"]);
+    // The second card is that of a replica which must not start before its primary.
+    answer.says("First bring back the primary geo-pg-1");
+    assert_eq!(answer.text.matches("Stuck:").count(), 2);
 }
 
 #[test]
@@ -137,9 +138,10 @@ fn a_mistyped_host_name_is_corrected_to_the_whole_name() {
 
 #[test]
 fn the_parts_of_a_database_share_their_moves_in_fix() {
-    let answer = cloud().ask("fix db/events");
-    answer.shows(&["has 1 problem", "replica in sync", "kafka-metadata-quorum.sh"], &[]);
-    assert_eq!(answer.text.matches("Move pod events-both-2").count(), 1);
+    let shared = cloud().with("PersistentVolume", |it| it["spec"]["nodeAffinity"] = json!(null));
+    let answer = shared.ask("fix db/events");
+    answer.says("has 1 problem");
+    assert_eq!(answer.text.matches("Move pod events-both-2").count(), 1, "{answer}");
 }
 
 #[test]
@@ -162,6 +164,6 @@ fn sarif_has_a_title_for_each_kind_the_numbers_of_steps_and_no_placeholders() {
     check_json(rules, &["all pods of an operator"], &["A database is at risk"]);
     let results = sarif["runs"][0]["results"].as_array().unwrap().iter();
     let text = String::from_iter(results.map(|it| it["message"]["text"].as_str().unwrap()));
-    assert!(text.contains("Fix: 2. Move pod") && text.contains("{{\"labelSelector"), "{text}");
+    assert!(text.contains("Fix: 1. Move pod") && text.contains("{{\"labelSelector"), "{text}");
     assert!(!text.replace("{{", "").replace("}}", "").contains(['{', '}']));
 }

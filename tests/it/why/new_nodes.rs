@@ -73,10 +73,10 @@ fn it_lacks_the_taint_that_keeps_the_pod_off_the_nodes_there() {
 }
 
 #[test]
-fn so_does_the_node_for_a_zone_that_is_down_or_empty() {
+fn so_does_the_node_for_a_zone_that_is_empty_and_not_down() {
     let mut dump = pool();
     dump.make_unready("Node", "c2");
-    dump.ask("why").says("add a node there that has pool=db");
+    dump.ask("why").says("Wait until zone c is back").omits("add a node");
 
     dump.0.retain(|it| it["metadata"]["name"] != "c2");
     dump.ask("why").says("add a node in zone c that has pool=db");
@@ -102,7 +102,7 @@ fn so_do_the_nodes_for_a_third_zone() {
 #[test]
 fn a_new_node_is_advised_only_if_the_pod_could_use_it() {
     let cases = [
-        ("matchExpressions", "topology.kubernetes.io/zone", "c", "or add a node there"),
+        ("matchExpressions", "topology.kubernetes.io/zone", "c", "Wait until zone c is back"),
         ("matchExpressions", "kubernetes.io/hostname", "c1", "bring node c1 back"),
         ("matchFields", "metadata.name", "c1", "bring node c1 back"),
     ];

@@ -65,5 +65,7 @@ fn a_member_with_two_claims_needs_two_volumes_on_one_node() {
 fn no_backup_is_advised_while_the_other_members_serve() {
     let dump = cordoned(lost(), &["a1", "a2", "b1", "b2", "c2"]);
     dump.ask("why shop/users-2").says("dd a node that it fits on").omits("backup");
-    dump.ready("users-0", "False").ready("users-1", "False").ask("why shop/users-2").says("backup");
+    let down = dump.ready("users-0", "False").ready("users-1", "False");
+    down.ask("why shop/users-2").says("First bring back the primary users-0");
+    down.replace("\"master\"", "\"replica\"").ask("why shop/users-2").says("backup");
 }

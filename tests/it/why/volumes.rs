@@ -9,6 +9,7 @@ use crate::clusters::manifests::postgres;
 use crate::clusters::objects::hosts;
 use crate::clusters::roles::lost_host;
 use crate::command::{Dump, check_json, json, run, saved_list};
+use crate::drains::site::{Disks, site};
 
 /// The name that a provisioner gives to the volume of `data-users-2`.
 const NEW_VOLUME: &str = "pvc-8707df9f-cb9a-56ab-800f-adc6dd793ab3";
@@ -187,32 +188,21 @@ fn an_attachment_to_a_lost_node_is_named() {
 
 #[test]
 fn advice_that_deletes_data_says_so() {
-    let loss = "starts empty";
-    let case = "19-clickhouse-stuck";
-    Dump::case(case).ask("why").says(loss);
-    Dump::case(case).ask("why --output json").says(loss);
-    let json = Dump::case("07-cassandra-rack-pdb").ask("plan --output json");
-    json.says(loss).says("kubectl taint nodes n1 n2 n3 ");
-    // These volumes stay.
-    let dump = Dump::case(case).with("PersistentVolume", |volume| {
-        volume["spec"]["persistentVolumeReclaimPolicy"] = json!("Retain");
-    });
-    dump.ask("why").says("chi-events-main-2-1-0 a new volume").omits("deletes");
+    let site = site("a1 a2 b1 c1", Disks::Zonal).apart();
+    let dump = site.galera("a1 b1 a2:pending").provisioned().without(&["a2"]);
+    let answer = dump.ask("why shop/ledger-pxc-2");
+    answer.says("ledger-pxc-2 a new volume").says("starts empty").says("is kept");
+    dump.ask("why --output json").says("starts empty");
 }
 
 #[test]
 fn a_node_where_the_volume_is_does_not_help_if_another_member_is_there() {
     let check = |case: &str, pod: &str, useless: &str| {
         let answer = Dump::case(case).ask(&format!("why {pod}"));
-        answer.says("a new volume on").omits(useless);
+        answer.says("as the database's manual says").omits(useless);
     };
     check("15-strimzi-immediate-pv", "kafka/telemetry-dual-2", "make node d2 available");
     check("06-opensearch-bootstrap", "search/logs-masters-0", "add a node");
-    // The class of the operator cannot be changed, so the replacement only warns of it.
-    let why = Dump::case("15-strimzi-immediate-pv").ask("why kafka/telemetry-dual-2").text;
-    let (_, steps) = why.split_once(" Or: ").unwrap();
-    assert!(steps.contains("so it can be in the wrong place again"), "{why}");
-    assert!(!steps.contains("WaitForFirstConsumer"), "{why}");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::{lines, taint};
 use crate::command::Dump;
-use crate::drains::site::{Disks, site};
+use crate::drains::site::{Disks, Site, site};
 
 /// Quorate can move the member of PostgreSQL, but not that of etcd.
 fn crowded() -> Dump {
@@ -80,7 +80,9 @@ fn a_plan_says_how_much_is_copied_and_whether_a_primary_changes() {
 
 #[test]
 fn a_long_plan_starts_with_a_row_for_each_move() {
-    let text = Dump::of("zero/manual-moves").ask("plan").stdout;
+    let add = |site: Site, number| site.plain(&format!("db{number}"), "zookeeper:3", "a1 a2 b1");
+    let dump = (0..7).fold(site("a1 a2 b1 c1 c2", Disks::Zonal), add).provisioned();
+    let text = dump.ask("plan").stdout;
     let rows = text.lines().take_while(|line| *line != "Now:").filter(|it| it.contains("10Gi"));
-    assert_eq!(rows.filter(|row| row.contains("maybe") && row.ends_with("you")).count(), 7);
+    assert_eq!(rows.filter(|row| row.ends_with("you")).count(), 7);
 }

@@ -30,11 +30,10 @@ fn listed(dump: &Dump) -> Vec<Value> {
 }
 
 #[test]
-fn the_verbose_audit_lists_a_retained_volume_with_the_command_that_frees_it() {
+fn the_verbose_audit_lists_a_retained_volume_with_its_size_and_age() {
     for dump in [postgres("a1 b1"), postgres("a1 b1").replace("orders-2", "orders-7")] {
         let answer = with_old(dump, "orders-2").ask("audit --verbose");
         answer.says("volume old of shop/orders, with 800Gi").says("3 hours ago");
-        answer.says("for good").says("\"value\":\"Delete\"").says("\"value\":\"Released\"");
     }
 }
 
@@ -42,30 +41,5 @@ fn the_verbose_audit_lists_a_retained_volume_with_the_command_that_frees_it() {
 fn the_volumes_of_other_claims_are_not_listed() {
     for claim in ["orders-backup", "carts-2", "orders-2-1", "orders-2026"] {
         assert_eq!(listed(&with_old(postgres("a1 b1"), claim)), Vec::<Value>::new(), "{claim}");
-    }
-}
-
-#[test]
-fn a_volume_that_may_be_the_last_good_copy_gets_no_command() {
-    let healthy = || with_old(postgres("a1 b1"), "orders-2");
-    let created_again = |it: &mut Value| it["metadata"]["creationTimestamp"] = json!(ago(60));
-    let same_disk = json!({"driver": "disk.example.org", "volumeHandle": "old"});
-    let kafka = site("a1 b1 c1", Disks::Zonal).strimzi("a1 b1 c1").provisioned();
-    for (dump, cause) in [
-        (with_old(postgres("a1 b1:unready"), "orders-2"), "all its members"),
-        (with_old(postgres("a1 b1 c1:absent"), "orders-2"), "all its members"),
-        (with_old(postgres("a1 b1"), "orders-7"), "only its name"),
-        (with_old(postgres("a1 b1"), "orders-0"), "only its name"),
-        (with_old(postgres("a1"), "orders-1"), "have all the data"),
-        (with_old(kafka, "events-main-2"), "have all the data"),
-        (healthy().with("PersistentVolumeClaim", created_again), "before the move"),
-        (
-            healthy().with("PersistentVolume", |it| it["spec"]["csi"] = same_disk.clone()),
-            "same disk",
-        ),
-    ] {
-        let step = &listed(&dump)[0]["steps"][0];
-        assert!(step["text"].as_str().unwrap().contains(cause), "{step}");
-        assert_eq!(step["commands"], json!([]));
     }
 }

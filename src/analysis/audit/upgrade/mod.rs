@@ -32,7 +32,7 @@ use crate::analysis::words::database;
 use crate::api::Objects;
 use crate::groups::Catalogue;
 use crate::model::Str;
-use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, TopologyMemo};
+use crate::placement::{ClusterStanding, FailureDomains, GroupStanding};
 use crate::snapshot::Snapshot;
 
 /// How many orders of the nodes are simulated by default. Four nodes can be ordered in 24 ways.
@@ -100,9 +100,8 @@ impl Upgrade<'_> {
         let AuditQuestion { view, schedulers, pods, topology, .. } = *self.question;
         let nodes = nodes_named(view, names)?;
         let domains = FailureDomains::of(view, topology);
-        let replay = Replay::new(view, schedulers, pods).with_domains(&domains);
-        let topology = TopologyMemo::new(topology.clone());
-        let today = replay.scheduling(&topology);
+        let replay = Replay::new(view, schedulers, pods, topology);
+        let today = replay.scheduling();
         let standing = ClusterStanding::of(view, &domains);
         let groups = &standing.groups;
         let treatments = &self.treatments(&nodes);
@@ -180,8 +179,8 @@ impl Upgrade<'_> {
 
     /// Notes the places of the obstacles, and which are accepted. Those come behind the others.
     fn accept(&self, groups: &[GroupStanding<'_>], report: &mut UpgradeReport) {
-        let AuditQuestion { view, accepted, presets, pods, .. } = *self.question;
-        let remedies = Remedies::new(presets, pods, view.snapshot());
+        let AuditQuestion { view, accepted, .. } = *self.question;
+        let remedies = Remedies::of(self.question, view.snapshot());
         let by_name: BTreeMap<_, _> = groups.iter().map(|it| (it.key.to_string(), it)).collect();
         for obstacle in report.obstacles.iter_mut().chain(&mut report.stranded) {
             let group = obstacle.database.as_ref().and_then(|name| by_name.get(name));

@@ -16,7 +16,7 @@ use crate::analysis::replay::Replay;
 use crate::api::{Objects, Pod, PodCondition, PodStatus};
 use crate::groups::Primary;
 use crate::model::{CORDONED, Str, later};
-use crate::placement::{ClusterStanding, FailureDomains, Gap, GroupStanding, TopologyMemo};
+use crate::placement::{ClusterStanding, FailureDomains, Gap, GroupStanding};
 use crate::snapshot::{PodInfo, View};
 
 /// A host that is away for longer is not rebooting. By then, the alerts name its databases too.
@@ -55,11 +55,9 @@ impl Upgrade<'_> {
 
         let cluster = self.snapshot_of(&objects);
         let view = &cluster.view();
-        let domains = FailureDomains::of(view, self.question.topology);
         let replay =
-            Replay::new(view, self.question.schedulers, &objects.pods).with_domains(&domains);
-        let topology = TopologyMemo::new(self.question.topology.clone());
-        let scheduling = replay.scheduling(&topology);
+            Replay::new(view, self.question.schedulers, &objects.pods, self.question.topology);
+        let scheduling = replay.scheduling();
         let (changes, _) = place_pending(scheduling, &pending(&cluster), 0).into_changes();
 
         let placed = changes.added.iter().map(|(pod, node)| (&pod.uid, view.nodes().name(*node)));

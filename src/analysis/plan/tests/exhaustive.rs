@@ -92,8 +92,12 @@ fn best(objects: &Objects, moves_max: usize) -> Vec<usize> {
     let [_, parity] = frameworks();
     let today = snapshot(objects);
     let view = today.view();
-    let replay =
-        Replay::new(&view, Schedulers { kube_scheduler: &parity, quorate: &[] }, &objects.pods);
+    let replay = Replay::new(
+        &view,
+        Schedulers { kube_scheduler: &parity, quorate: &[] },
+        &objects.pods,
+        &Topology::default(),
+    );
     let trial = Trial::new(&mut copy, &objects.pods);
     let mut everything = Everything { trial, domains, replay };
     let mut best = vec![everything.stops()];

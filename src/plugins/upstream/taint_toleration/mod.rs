@@ -11,7 +11,7 @@ use crate::framework::{
     Prepared, ReadyFilter, Refusals, Registration, SCORE_MAX, Score, SetPlugin, Status, Subject,
     decode_args, describe_node,
 };
-use crate::model::{CLOSED_KEY, PREFER_NO_SCHEDULE, Taint, Toleration};
+use crate::model::{PREFER_NO_SCHEDULE, Taint, Toleration};
 use crate::plugins::absence::{Absence, OUT_OF_SERVICE, Outage};
 use crate::plugins::eligibility::{
     RequiredNodeAffinity, has_untolerated_taint, nodes_with_untolerated_taints,
@@ -206,7 +206,7 @@ fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Advic
         return Advice::new(Effort::Command, text, 1).because(cause).done_by(remove);
     }
 
-    if taints.iter().all(|taint| taint.key == CLOSED_KEY) {
+    if taints.iter().all(|taint| taint.is_closing()) {
         let wait = Step::wait(format!(
             "wait until the move that has closed node {node} is over. If none is running, \
              `quorate check` shows how to remove the taint"

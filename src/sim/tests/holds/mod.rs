@@ -402,8 +402,11 @@ fn a_member_that_loses_its_target_goes_back_to_its_old_place() {
 #[test]
 fn a_member_leaves_a_place_that_cannot_be_held_only_if_it_can_preempt_there() {
     let higher: fn(PodBuilder) -> PodBuilder = |pod| pod.priority(100);
-    for (change, evicted) in [(higher, 1), (|pod| pod, 0)] {
+    for (change, preempts, evicted) in [(higher, true, 1), (higher, false, 0), (|pod| pod, true, 0)]
+    {
         let mut site = crowded(Default::default(), change);
+        site.configuration.profiles[0].post_filter.retain(|_| preempts);
+        site.change_leader();
         for node in ["a1", "a2"] {
             let low = web(&format!("low-{node}"), node).priority(-1);
             site.set(low.requests(&[("cpu", "4")]));

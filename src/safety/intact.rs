@@ -1,0 +1,85 @@
+//! The databases whose members never give up a volume that is intact, however healthy they are.
+//!
+//! A warning before the commands would not be enough: people paste them, and the data is then out
+//! of service. So Quorate prints none, and refers to the manual of the database.
+
+use super::blocker::Blocker;
+use super::conditions::has_other_primary;
+use super::kept_volume::KeptVolume;
+use super::lost::is_lost;
+use super::restrictions::restart_of;
+use crate::groups::{Origin, Primary, Restart, Rule};
+use crate::placement::{FailureDomains, GroupStanding};
+use crate::snapshot::{Member, PodInfo, View};
+
+/// Fails if the volume of a pod is intact, and a new one is not known to be safe for its database.
+/// `groups` are those in which it votes.
+pub(super) fn may_give_up_volume(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    pod: &PodInfo,
+    groups: &[GroupStanding<'_>],
+) -> Result<(), Blocker> {
+    let Some(first) = groups.first() else { return Ok(()) };
+    if is_lost(view, pod) {
+        return Ok(());
+    }
+
+    let known = view.snapshot().groups();
+    let has_caution = |group: &GroupStanding<'_>| {
+        let recipe = group.definition.remedy.of(&pod.labels).replace.as_ref();
+        recipe.is_some_and(|recipe| recipe.caution_for(&pod.key.name).is_some())
+    };
+    let has_unknown_primary = groups.iter().any(|group| hides_primary(view, pod, group))
+        && !has_other_primary(view, domains, pod, groups);
+    let kept = KeptVolume {
+        pod: pod.key.name.clone(),
+        database: first.key.database(),
+        has_caution: groups.iter().any(has_caution),
+        unknown_copies: groups.iter().find_map(|group| unknown_copies(view, pod, group)),
+        has_unknown_primary,
+        can_ask: has_unknown_primary && !known.questions(&first.key, pod).is_empty(),
+        manual: known.manual_for_disks(pod, &first.key, &first.definition),
+    };
+    if kept.has_caution || kept.unknown_copies.is_some() || kept.has_unknown_primary {
+        return Err(Blocker::KeepsVolume(kept.into()));
+    }
+    Ok(())
+}
+
+/// A verdict may assume the usual number of copies, but that is no proof: a single keyspace or
+/// index with one copy would be lost. With the other rules, each member has all the data.
+fn unknown_copies(view: &View<'_>, pod: &PodInfo, group: &GroupStanding<'_>) -> Option<String> {
+    let catalogue = view.snapshot().groups().catalogue();
+    let shows_roles = pod.template.software.as_ref().and_then(|it| it.holds_shards()).is_some();
+    if !shows_roles
+        && !group.definition.is_rule_of_policy
+        && catalogue.is_some_and(|all| all.hides_shards(&group.key.preset))
+    {
+        return Some("it has shards, and whether these have copies".to_owned());
+    }
+
+    let fact = group.pods.doubt_about_copies(&group.definition)?;
+    let is_sharded = matches!(group.rule, Rule::Copies { .. });
+    let is_unknown =
+        fact.origin == Origin::Unknown || (fact.origin == Origin::Assumed && is_sharded);
+    is_unknown.then(|| fact.text.clone())
+}
+
+/// Whether the database has a primary, and says nothing about its roles. The grant itself refuses a
+/// database that shows roles but has no primary now.
+fn hides_primary(view: &View<'_>, pod: &PodInfo, group: &GroupStanding<'_>) -> bool {
+    let known = view.snapshot().groups();
+    let role = group.definition.role.as_ref();
+    let shows_role = |member: &Member| {
+        member.membership.primary == Primary::Live
+            || role.is_some_and(|role| member.pod.labels.contains_key(&role.key))
+            || known.has_answered(&member.pod.key)
+    };
+    // Of an unknown engine, a policy may yet say that it has no primary.
+    let has_engine = pod.template.software.as_ref().is_some_and(|it| it.engine().is_some());
+    restart_of(pod, group) == Restart::Primary
+        && (has_engine || !group.definition.rule_is_guess)
+        && known.failure_of_asking(&group.key).is_none()
+        && !group.pods.voters().any(shows_role)
+}

@@ -1,0 +1,122 @@
+//! While no member works, advice leads to the primary.
+
+use serde_json::json;
+
+use super::case;
+use crate::command::Dump;
+use crate::drains::site::{Disks, site};
+
+const LOSS: &str = "it can take over, and these writes are lost";
+
+fn taint(node: &str) -> String {
+    format!("kubectl taint nodes {node} node.kubernetes.io/out-of-service")
+}
+
+fn dead(dump: Dump, nodes: &[&str]) -> Dump {
+    nodes.iter().fold(dump, |dump, node| dump.ready(node, "Unknown"))
+}
+
+#[test]
+fn no_command_starts_the_replica_on_a_dead_node() {
+    for name in ["stale-two-hosts", "stale-primary-crashes"] {
+        let dump = case(name);
+        for line in ["audit", "plan", "why", "why db/orders", "why db/orders-1"] {
+            let answer = dump.ask(line);
+            answer.says("First bring back the primary orders-2").says(LOSS).omits(&taint("n1"));
+            answer.says("why db/orders-2").omits("n1 and n2 back");
+        }
+        dump.ask("why db/orders-1").says("do not restart, taint or delete node n1");
+    }
+    case("stale-two-hosts").ask("why db/orders-2").says(&taint("n2")).omits(LOSS);
+}
+
+#[test]
+fn a_working_primary_and_a_majority_keep_the_steps_for_each_member() {
+    case("stale-primary-works").ask("why db/orders-1").says(&taint("n1")).omits(LOSS);
+    let etcd = dead(site("a1 b1 c1 d1", Disks::Network).etcd("a1 b1 c1").dump, &["a1", "b1", "c1"]);
+    etcd.ask("why shop/locks-1").says(&taint("b1")).omits(LOSS);
+}
+
+#[test]
+fn a_labelled_replica_has_a_risk_once_the_primary_has_lost_its_label() {
+    let mut dump = dead(site("a1 b1 c1", Disks::Network).zalando("a1 b1", "c1").dump, &["b1"]);
+    let primary = dump.get("Pod", "wiki-0");
+    primary["metadata"]["labels"].as_object_mut().unwrap().remove("spilo-role");
+    let answer = dump.ready("wiki-0", "False").ask("why shop/wiki-1");
+    answer.says("First bring back wiki-0").says(&taint("b1")).says(LOSS);
+}
+
+#[test]
+fn the_taint_of_the_primarys_node_names_the_replicas_that_it_starts() {
+    let site = || site("a1 b1 c1", Disks::Network);
+    let together = dead(site().cloudnative_pg("a1 a1", "c1").dump, &["a1"]);
+    together.ask("why shop/orders-1").says(&taint("a1")).says("can start shop/orders-2");
+    together.ask("why shop/orders-2").omits(&taint("a1"));
+
+    let crossed = site().cloudnative_pg("a1 b1", "c1").zalando("b1 a1", "c1").dump;
+    let answer = dead(crossed, &["a1", "b1"]).ask("why shop/orders-1");
+    answer.says("Fix: First bring back the primary of shop/wiki").says(&taint("a1"));
+}
+
+#[test]
+fn two_labelled_primaries_warn_of_each_other() {
+    let dump = site("a1 b1 c1 d1", Disks::Network).zalando("a1 b1 c1", "d1").dump;
+    let dump = dump.set("wiki-1", "metadata.labels.spilo-role", json!("master"));
+    let dump = dead(dump, &["a1", "b1", "c1"]);
+    dump.ask("why shop/wiki-0").says("wiki-1 has the label of the primary too").says(&taint("a1"));
+    dump.ask("why shop/wiki-2").says("the primaries wiki-0 and wiki-1").omits(&taint("c1"));
+}
+
+#[test]
+fn a_primary_that_cannot_return_leads_to_the_manual() {
+    let lost = site("a1 b1 c1", Disks::Local).cloudnative_pg("a1 b1:pending", "c1").dump;
+    let lost = lost.without(&["a1"]);
+    let pending = site("a1 b1 c1", Disks::Network).cloudnative_pg("a1 b1:pending", "c1").dump;
+    let in_order = site("a1 b1 c1", Disks::Network)
+        .zalando("b1 a1", "c1")
+        .dump
+        .set("wiki", "spec.podManagementPolicy", json!("OrderedReady"))
+        .set("wiki-0", "metadata.labels.spilo-role", json!("replica"))
+        .set("wiki-1", "metadata.labels.spilo-role", json!("master"));
+    for (dump, pods, cause) in [
+        (lost, ["orders-1", "orders-2"], "data of the primary orders-1 is gone"),
+        (dead(pending, &["a1"]), ["orders-1", "orders-2"], "while orders-2 is pending"),
+        (dead(in_order, &["a1", "b1"]), ["wiki-0", "wiki-1"], "after the replica wiki-0 is ready"),
+    ] {
+        for line in pods.map(|pod| format!("why shop/{pod}")).iter().chain([&"audit".to_owned()]) {
+            dump.ask(line).says(cause).says("https://").omits(&taint("b1"));
+        }
+    }
+}
+
+#[test]
+fn only_a_statefulset_without_an_owner_is_created_again() {
+    let advice = |dump: Dump| {
+        let dump = dump.with("StatefulSet", |set| {
+            set["spec"]["podManagementPolicy"] = json!("OrderedReady");
+        });
+        let dump = dump.with("Pod", |pod| {
+            pod["metadata"]["creationTimestamp"] = json!(crate::exit_codes::lives::ago(5));
+            pod["metadata"]["labels"].as_object_mut().unwrap().remove("spilo-role");
+        });
+        let dump = dump.with("Node", |node| node["spec"] = json!({"unschedulable": true}));
+        dump.ask("why shop/wiki-0")
+    };
+    let members = "a1:pending b1:absent";
+    let plain = || site("a1 b1", Disks::Network).plain("wiki", "patroni:4", members).dump;
+    advice(plain()).says("--cascade=orphan");
+
+    let label = "metadata.labels.argocd.argoproj.io/instance";
+    let of_operator = site("a1 b1", Disks::Network).zalando(members, "a1").dump;
+    for dump in [plain().set("wiki", label, json!("shop")), of_operator] {
+        advice(dump).says("First bring back wiki-1").omits("--cascade=orphan");
+    }
+}
+
+#[test]
+fn a_database_without_a_primary_is_critical_and_fails_the_plan() {
+    let dump = Dump::of("defaults/no-primary");
+    assert_eq!(dump.finding("noPrimary")["severity"], "critical");
+    dump.ask("plan").exits(1).says("Not fixed: db/orders may be unable to take writes");
+    dump.ask("plan db/users").exits(0);
+}
