@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
+use super::explain::PrimaryFirst;
 use super::rendering::{self, ChangedBudget};
+use super::replay::Replay;
 use super::verdict::LEFT_OUT;
 use super::words::{Names, database};
 use crate::model::{Place, Str};
 use crate::placement::{Gap, GroupStanding, Serves, changed_by};
-use crate::snapshot::View;
 use crate::steps::Step;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -31,6 +32,9 @@ pub(crate) struct Present {
     /// The nodes that are not ready.
     #[serde(skip)]
     pub down_nodes: BTreeSet<Str>,
+    /// The pods that must not start before their primaries, as `namespace/name`.
+    #[serde(skip)]
+    pub stale_replicas: BTreeMap<String, WaitingReplica>,
     #[serde(skip)]
     pub names: Names,
     #[serde(skip)]
@@ -40,8 +44,18 @@ pub(crate) struct Present {
     pub renderings: BTreeMap<String, (Vec<Place>, Step)>,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct WaitingReplica {
+    pub database: String,
+    /// Empty if it is pending.
+    pub node: Str,
+    /// What to do instead of starting it.
+    pub advice: Step,
+}
+
 impl Present {
-    pub(crate) fn of(view: &View<'_>, groups: &[GroupStanding<'_>]) -> Self {
+    pub(crate) fn of(replay: &Replay<'_>, groups: &[GroupStanding<'_>]) -> Self {
+        let view = replay.view;
         let gaps = &view.snapshot().gaps;
         let down_nodes = view.all_nodes().map(|it| it.info()).filter(|it| it.is_not_ready());
         let mut present = Self {
@@ -52,6 +66,7 @@ impl Present {
             unread_charts: gaps.unread(),
             changed_budgets: ChangedBudget::all(view.snapshot(), groups),
             renderings: BTreeMap::new(),
+            stale_replicas: stale_replicas(replay, groups),
             missing_namespaces: gaps.namespaces.clone(),
             names: groups.iter().map(|group| group.key.to_string()).collect(),
         };
@@ -77,4 +92,20 @@ impl Present {
         let groups = self.renderings.keys().filter(|group| databases.contains(database(group)));
         groups.map(|group| (group.clone(), Gap::Overlay.to_string())).collect()
     }
+}
+
+fn stale_replicas(
+    replay: &Replay<'_>,
+    groups: &[GroupStanding<'_>],
+) -> BTreeMap<String, WaitingReplica> {
+    let mut found = BTreeMap::new();
+    for down in groups.iter().filter_map(|group| PrimaryFirst::of(replay, &group.key)) {
+        for pod in &down.replicas {
+            let database = down.database.clone();
+            let replica =
+                WaitingReplica { database, node: pod.node_name.clone(), advice: down.advice() };
+            found.insert(pod.key.to_string(), replica);
+        }
+    }
+    found
 }

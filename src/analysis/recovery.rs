@@ -11,7 +11,6 @@ use super::audit::{AuditQuestion, LossError, lost_hosts};
 use super::controllers::{NoSuccessor, has_successor};
 use super::forecast::{Event, Forecast, Obstacle, Scheduling};
 use super::local_data::{LocalData, Restart, Wipe};
-use super::replay::Replay;
 use crate::framework::Diagnosis;
 use crate::model::{PodKey, Str, all_of};
 use crate::placement::{FailureDomains, GroupStanding, State};
@@ -117,7 +116,7 @@ pub(crate) fn recovery(
         return Ok(Sequel::default());
     }
 
-    let replay = Replay::new(view, question.schedulers, question.pods, question.topology);
+    let replay = question.replay();
     let scheduling = replay.scheduling();
     let mut others = view.nodes().present().clone();
     others.difference_with(&hosts);

@@ -32,6 +32,10 @@ enum CopiesBasis {
 }
 
 impl Copies {
+    pub(super) fn is_unknown(&self) -> bool {
+        self.basis == CopiesBasis::Unknown
+    }
+
     /// Returns the assumption or open question to show to users. Returns None if the rule holds
     /// with all settings.
     pub(super) fn doubt(&self) -> Option<Fact> {

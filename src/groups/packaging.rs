@@ -14,6 +14,8 @@ pub(crate) struct Packaging {
     pub health: Option<HealthField>,
     /// Whether an operator runs the database. Some set no owner on their StatefulSets.
     pub has_operator: bool,
+    /// Whether the members of some part have only a piece of the data.
+    pub is_sharded: bool,
     pub manual: Option<Str>,
 }
 

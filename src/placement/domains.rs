@@ -81,6 +81,12 @@ impl Topology {
         Ok(Self { levels, infrastructure })
     }
 
+    /// The label of zones, or of what stands in their place among the declared levels.
+    pub(crate) fn zone_key(&self) -> &str {
+        let mut keys = self.levels.iter().map(|level| &*level.key);
+        keys.find(|key| ![REGION, HOST].contains(key)).unwrap_or(ZONE)
+    }
+
     /// The keys that name a domain of a level, the widest first.
     fn path(&self, index: usize) -> Vec<Str> {
         let mut first = index;

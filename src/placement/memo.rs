@@ -18,6 +18,10 @@ impl TopologyMemo {
         Self { topology, last: Mutex::default() }
     }
 
+    pub(crate) fn zone_key(&self) -> &str {
+        self.topology.zone_key()
+    }
+
     pub(crate) fn domains(&self, view: &View<'_>) -> Arc<FailureDomains> {
         let hosts = view.topology(&HOST.into());
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);

@@ -148,8 +148,12 @@ fn blocks(report: &DrainReport, node: &DrainedNode, call: &Invocation) -> Vec<En
     let stuck = node.is_stuck().then(|| {
         let cause = "the node is not ready, so its evicted pods stay Terminating";
         let other = "if it is surely powered off, taint it as out-of-service or delete it";
+        let step = match report.now.stale_replicas.values().find(|it| it.node == node.node) {
+            Some(stale) => stale.advice.clone(),
+            None => Step::manual("bring the node back").adding(Label::Or, [other]),
+        };
         entry(Gist::default().because(cause), &format!("node {}", node.node), cause)
-            .fixed_by(Step::manual("bring the node back").adding(Label::Or, [other]), call)
+            .fixed_by(step, call)
     });
     blocked.chain(stuck).collect()
 }
@@ -189,8 +193,9 @@ fn pending(report: &DrainReport, call: &Invocation) -> impl Iterator<Item = Entr
             (None, false) => ("no other node fits", Some(ADD_NODE)),
         };
         let entry = of_pod(("Pending", Severity::High), Effect::StaysPending, pod, cause);
-        match fix {
-            Some(fix) => entry.fixed_by(Step::manual(fix), call),
+        let stale = report.now.stale_replicas.get(pod).map(|stale| stale.advice.clone());
+        match stale.or(fix.map(Step::manual)) {
+            Some(step) => entry.fixed_by(step, call),
             None => entry,
         }
     })

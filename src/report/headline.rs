@@ -121,6 +121,21 @@ pub(super) fn down_nodes(now: &Present, call: &Invocation) -> String {
     }
 }
 
+/// The warning for databases of which no member works. Empty if there are none.
+pub(super) fn primaries_first<'a>(databases: impl IntoIterator<Item = &'a String>) -> String {
+    let names = all_of(BTreeSet::from_iter(databases), 2);
+    if names.is_empty() {
+        return names;
+    }
+    format!("In {names}, a replica that starts before the primary can lose writes")
+}
+
+/// The same about the present, after a space.
+pub(super) fn primaries_first_now(now: &Present) -> String {
+    let warning = primaries_first(now.stale_replicas.values().map(|it| &it.database));
+    if warning.is_empty() { warning } else { format!(" {warning}.") }
+}
+
 /// Which databases a verdict is about that follows those that are down or were not read.
 fn which(down: usize, has_unread: bool) -> &'static str {
     let rest = if has_unread { "checked " } else { "" };

@@ -6,12 +6,14 @@ use super::card::Card;
 use super::caveats::Assumptions;
 use super::drain::doubts;
 use super::entry::Entry;
+use super::headline::primaries_first_now;
 use super::headline::{MissingInput, down_nodes, opening, within};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::triage::Material;
 use crate::analysis::audit::{IfLost, LostGroup, Severity};
 use crate::analysis::gist::{Effect, Gist};
+use crate::analysis::present::Present;
 use crate::analysis::recovery::{LostMember, Recovery};
 use crate::analysis::words::{NAMED_MAX, database};
 use crate::groups::Outage;
@@ -62,7 +64,7 @@ impl LossView<'_> {
 
         let entries = (groups.iter().map(|group| self.outage(group, call)))
             .chain(doubts(unknown, &self.if_lost.now, call))
-            .chain(self.members.iter().map(|member| recovery(member, call)));
+            .chain(self.members.iter().map(|member| recovery(member, &self.if_lost.now, call)));
         let material =
             Material { above, below: self.nodes.clone(), ..Material::of(entries.collect()) };
         material.text(is_verbose, call, screen)
@@ -92,9 +94,10 @@ impl LossView<'_> {
             others if others == 0 || databases.is_empty() => String::new(),
             others => format!(" It is not known whether {others} more would."),
         };
+        let order = primaries_first_now(&if_lost.now);
         let failed = if if_lost.has_happened { "stayed down" } else { "failed" };
         let down = if if_lost.has_happened { "" } else { &down_nodes(&if_lost.now, call) };
-        format!("{opening}If {lost}{hosts} {failed}, {result}.{doubt}{down}")
+        format!("{opening}If {lost}{hosts} {failed}, {result}.{doubt}{down}{order}")
     }
 
     fn outage(&self, lost: &LostGroup, call: &Invocation) -> Entry {
@@ -147,7 +150,7 @@ fn named(lost: &str) -> String {
 }
 
 /// What happens to a lost member if no node is added.
-fn recovery(member: &LostMember, call: &Invocation) -> Entry {
+fn recovery(member: &LostMember, now: &Present, call: &Invocation) -> Entry {
     let LostMember { pod, next, is_replaced, loses_data, .. } = member;
     if let Some(loss) = loses_data {
         let effect = Effect::ReturnsEmpty;
@@ -169,6 +172,9 @@ fn recovery(member: &LostMember, call: &Invocation) -> Entry {
     let facts = Card::new(level, tone, format!("{pod} {}", effect.predicate(1)));
     let facts = facts.say(Label::Cause, reason);
     let entry = Entry::new(Severity::Medium, Gist::of_object(effect, pod), pod, facts);
+    if let Some(stale) = now.stale_replicas.get(pod) {
+        return entry.fixed_by(stale.advice.clone(), call);
+    }
     let risk = ["if the node still runs, a member runs twice and can corrupt data"];
     match effect {
         Effect::Stranded => entry.fixed_by(Step::manual(WAIT), call),

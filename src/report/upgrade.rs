@@ -9,6 +9,7 @@ use super::drain::{
 };
 use super::entry::Entry;
 use super::failure::failure_text;
+use super::headline::primaries_first_now;
 use super::headline::{MissingInput, down_nodes, opening};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
@@ -35,7 +36,11 @@ pub(crate) fn upgrade_text(
     let paragraph = |text: &str| format!("\n{}", screen.wrap("", &call.nodes.in_sentence(text)));
     let (opening, other) = opening(&report.now.down, MissingInput::of(&report.now));
     let hangs = report.outcome != Ending::Finishes;
-    let down = if hangs { down_nodes(&report.now, call) } else { String::new() };
+    let down = if hangs {
+        down_nodes(&report.now, call) + &primaries_first_now(&report.now)
+    } else {
+        String::new()
+    };
     let verdict = format!("{opening}{} {}{down}", outcome(report), effects(report, other));
     let mut above = screen.headline(&verdict);
     let mut entries = obstacles(report, is_verbose, call);

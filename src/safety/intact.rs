@@ -8,7 +8,7 @@ use super::conditions::has_other_primary;
 use super::kept_volume::KeptVolume;
 use super::lost::is_lost;
 use super::restrictions::restart_of;
-use crate::groups::{Origin, Primary, Restart, Rule};
+use crate::groups::{Engine, Origin, Primary, Restart, Rule};
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::snapshot::{Member, PodInfo, View};
 
@@ -36,7 +36,7 @@ pub(super) fn may_give_up_volume(
         pod: pod.key.name.clone(),
         database: first.key.database(),
         has_caution: groups.iter().any(has_caution),
-        unknown_copies: groups.iter().find_map(|group| unknown_copies(view, pod, group)),
+        unknown_copies: unknown_copies(view, pod, groups),
         has_unknown_primary,
         can_ask: has_unknown_primary && !known.questions(&first.key, pod).is_empty(),
         manual: known.manual_for_disks(pod, &first.key, &first.definition),
@@ -47,23 +47,36 @@ pub(super) fn may_give_up_volume(
     Ok(())
 }
 
-/// A verdict may assume the usual number of copies, but that is no proof: a single keyspace or
-/// index with one copy would be lost. With the other rules, each member has all the data.
-fn unknown_copies(view: &View<'_>, pod: &PodInfo, group: &GroupStanding<'_>) -> Option<String> {
-    let catalogue = view.snapshot().groups().catalogue();
-    let shows_roles = pod.template.software.as_ref().and_then(|it| it.holds_shards()).is_some();
-    if !shows_roles
-        && !group.definition.is_rule_of_policy
-        && catalogue.is_some_and(|all| all.hides_shards(&group.key.preset))
-    {
-        return Some("it has shards, and whether these have copies".to_owned());
+/// What is not known about the copies of the pod's data, as a clause.
+fn unknown_copies(view: &View<'_>, pod: &PodInfo, groups: &[GroupStanding<'_>]) -> Option<String> {
+    let counts_copies = |group: &GroupStanding<'_>| matches!(group.rule, Rule::Copies { .. });
+    // A verdict may assume the usual number of copies, but that is no proof: a single keyspace or
+    // index with one copy would be lost.
+    let doubt = groups.iter().find_map(|group| {
+        let fact = group.pods.doubt_about_copies(&group.definition)?;
+        let is_assumed = fact.origin == Origin::Assumed && counts_copies(group);
+        (is_assumed || fact.origin == Origin::Unknown).then(|| fact.text.clone())
+    });
+    let is_stated = groups.iter().any(|it| counts_copies(it) || it.rule == Rule::ErasureCoding);
+    let is_unstated = !is_stated && groups.iter().any(|group| may_have_shards(view, pod, group));
+    doubt.or_else(|| is_unstated.then(|| "all its data has several copies".to_owned()))
+}
+
+/// Whether the pod may have a part of the data that not all members have.
+fn may_have_shards(view: &View<'_>, pod: &PodInfo, group: &GroupStanding<'_>) -> bool {
+    let software = pod.template.software.as_deref();
+    let engine = software.and_then(|it| it.engine()).filter(|engine| engine.is_sharded);
+    if group.definition.is_rule_of_policy {
+        return engine.is_some()
+            || group.definition.packaging.as_ref().is_some_and(|it| it.is_sharded);
     }
 
-    let fact = group.pods.doubt_about_copies(&group.definition)?;
-    let is_sharded = matches!(group.rule, Rule::Copies { .. });
-    let is_unknown =
-        fact.origin == Origin::Unknown || (fact.origin == Origin::Assumed && is_sharded);
-    is_unknown.then(|| fact.text.clone())
+    let catalogue = view.snapshot().groups().catalogue();
+    let hides_roles = catalogue.is_some_and(|all| all.hides_shards(&group.key.preset))
+        && software.and_then(|it| it.holds_shards()).is_none();
+    // Pods that only coordinate, such as Kafka's controllers, restart with less risk than others.
+    let only_coordinates = |engine: &Engine| restart_of(pod, group) != engine.restart;
+    hides_roles || engine.is_some_and(|engine| !only_coordinates(engine))
 }
 
 /// Whether the database has a primary, and says nothing about its roles. The grant itself refuses a

@@ -5,8 +5,6 @@ use std::fmt;
 use crate::model::Str;
 use crate::steps::{Command, Label, Step};
 
-const STATE_COPIES: &str = "if all its data has copies, state their number in a PlacementPolicy, \
-                            so that Quorate can plan the move. `quorate assumptions` prints one";
 const ASK: &str = "add --ask, so that Quorate learns which member is the primary. If the input is \
                    a dump, add it to the command that makes the dump";
 
@@ -40,7 +38,11 @@ impl KeptVolume {
 
         let step = if self.unknown_copies.is_some() {
             let policy = Command::quorate("assumptions").operand(&self.database);
-            Step::inspect(text, policy).adding(Label::Or, [STATE_COPIES])
+            let state = format!(
+                "if all its data has copies, state their number in a PlacementPolicy with the rule \
+                 `copies`, so that Quorate can plan the move. Start with that of `{policy}`"
+            );
+            Step::inspect(text, policy).adding(Label::Or, [state])
         } else {
             Step::manual(text)
         };

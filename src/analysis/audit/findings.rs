@@ -65,7 +65,7 @@ impl<'a> Findings<'a> {
     pub(super) fn new(question: &AuditQuestion<'a>, domains: &'a FailureDomains) -> Self {
         let view = question.view;
         let remedies = Remedies::of(question, view.snapshot());
-        let replay = Replay::new(view, question.schedulers, question.pods, question.topology);
+        let replay = question.replay();
         let mut findings = Self {
             remedies,
             replay,
@@ -147,7 +147,7 @@ impl<'a> Findings<'a> {
             self.found.extend(gaps.map(|gap| incomplete::of_group(self.view, group, gap)));
             self.found.extend(shortfalls::only_host(group, &self.remedies));
             self.found.extend(shortfalls::untolerant(group, &self.remedies));
-            self.found.extend(spot::finding(self.view, group));
+            self.found.extend(spot::finding(&self.replay, group));
             self.found.extend(empty_dirs::finding(group, &self.remedies));
             if group.is_tolerant() {
                 // Keep only the domains that have too many members. A domain that is critical only

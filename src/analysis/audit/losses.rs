@@ -152,7 +152,7 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
         can_ask: false,
         askable: BTreeSet::new(),
         unread_charts: question.view.snapshot().gaps.unread(),
-        now: Present::of(question.view, groups),
+        now: Present::of(&question.replay(), groups),
         missing_namespaces: question.view.snapshot().gaps.namespaces.clone(),
         names: groups.iter().map(|group| group.key.to_string()).collect(),
     };

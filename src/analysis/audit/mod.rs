@@ -114,6 +114,12 @@ pub struct AuditQuestion<'a> {
     pub seed: u64,
 }
 
+impl<'a> AuditQuestion<'a> {
+    pub(crate) fn replay(&self) -> Replay<'a> {
+        Replay::new(self.view, self.schedulers, self.pods, self.topology)
+    }
+}
+
 /// Audits the databases of the cluster, or only those of `question.namespace` if it is set. Fails
 /// if `question.lost` names a failure domain that is unknown or ambiguous.
 pub fn audit(question: &AuditQuestion<'_>) -> Result<AuditReport, LossError> {
@@ -156,7 +162,7 @@ pub(crate) fn audit_for(
     if question.budgets.is_some() {
         evictions::add_findings(&budgets, groups, &mut findings);
     }
-    let replay = Replay::new(view, question.schedulers, question.pods, question.topology);
+    let replay = question.replay();
     let apart = |name| autoscaled::finding(question, findings.remedies(), &replay, groups, name);
     focus.and_then(apart).into_iter().for_each(|one| findings.add(one));
     let drains = Drains::new(replay.scheduling(), &budgets);

@@ -11,8 +11,8 @@ use crate::api::is_default_scheduler;
 use crate::framework::{Code, UNSUPPORTED_FIELDS};
 use crate::model::{Str, all_of, counted};
 use crate::moves::{Members, crowded_members};
-use crate::placement::{FailureDomains, GroupStanding, HOST, REGION, ZONE};
-use crate::plugins::node_needs::{excludes, that_has};
+use crate::placement::{FailureDomains, GroupStanding, HOST};
+use crate::plugins::node_needs::{allowed_values, excludes, that_has};
 use crate::safety::{Blocker, can_take_data, targets_of};
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 use crate::steps::{Command, Label, Step};
@@ -193,9 +193,7 @@ fn make_room(
     occupied: &NodeSet,
 ) -> Step {
     let nodes = view.nodes();
-    // Zones, or what stands in their place among the declared levels.
-    let mut levels = replay.domains.levels.iter().map(|level| &*level.key);
-    let key = levels.find(|key| ![REGION, HOST].contains(key)).unwrap_or(ZONE);
+    let key = replay.topology.zone_key();
     let word = words::level(key);
     let column = view.topology(&key.into());
     let works = |node: &NodeIndex| !nodes.info(*node).is_not_ready();
@@ -204,6 +202,12 @@ fn make_room(
     let zones: BTreeSet<&Str> =
         usable.filter_map(|node| column.value(column.domain(node)?)).collect();
     let is_excluded = !zones.is_empty() && zones.iter().all(|zone| excludes(pod, key, zone));
+    let hostnames = view.topology(&HOST.into());
+    let listed = allowed_values(pod, HOST);
+    let lists_all = listed.is_some_and(|all| all.iter().all(|it| hostnames.find(it).is_some()));
+    if lists_all && occupied.is_empty() {
+        return Step::manual("let the pods' node selector or affinity allow another host");
+    }
     if wanted.is_empty() {
         return Step::manual(format!("add a node in another failure domain{}", that_has(pod)));
     }

@@ -63,8 +63,7 @@ pub(super) fn finding(
         && group.pods.waiting.values().any(|pod| StaleReplica::of(view, pod).is_none());
     let place = if is_first { 0 } else { steps.len() };
     steps.splice(place..place, is_short.then(missing));
-    let primary_first = PrimaryFirst::of(view, &replay.domains, &group.key);
-    let primary_first = primary_first.filter(PrimaryFirst::has_replicas);
+    let primary_first = PrimaryFirst::of(replay, &group.key);
     if let Some(database) = &primary_first {
         steps = vec![database.advice()];
     }
@@ -95,7 +94,7 @@ pub(super) fn finding(
             || (is_short && group.established.is_none() && is_at_risk(placement)),
         ..Finding::about(group, severity, kind)
             .saying(&title, &facts.join(" "), &impact)
-            .in_short(gist)
+            .in_short(Gist { needs_primary_first: primary_first.is_some(), ..gist })
     })
 }
 

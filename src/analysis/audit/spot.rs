@@ -7,9 +7,10 @@ use super::pinned::is_pinned;
 use super::report::{Finding, Severity};
 use super::words;
 use crate::analysis::gist::{Effect, Gist};
+use crate::analysis::replay::Replay;
 use crate::model::{Labels, Str};
-use crate::placement::{GroupStanding, ZONE};
-use crate::snapshot::{Member, NodeSet, View};
+use crate::placement::GroupStanding;
+use crate::snapshot::{Member, NodeSet};
 
 const SPOT_LABELS: [(&str, &str); 8] = [
     ("karpenter.sh/capacity-type", "spot"),
@@ -23,7 +24,8 @@ const SPOT_LABELS: [(&str, &str); 8] = [
 ];
 
 /// Returns a finding if the group would lose its quorum without its members on spot nodes.
-pub(super) fn finding(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Finding> {
+pub(super) fn finding(replay: &Replay<'_>, group: &GroupStanding<'_>) -> Option<Finding> {
+    let view = replay.view;
     let label = |member: &Member| spot_label(&view.nodes().info(member.node).labels);
     let on_spot: Vec<&Member> = group.pods.voters().filter(|one| label(one).is_some()).collect();
     let (key, value) = label(on_spot.first()?)?;
@@ -42,14 +44,21 @@ pub(super) fn finding(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Find
     let gist = Gist::new(Effect::OnSpot).because("too many of their members run on such nodes");
     let finding = Finding::about(group, Severity::Medium, FindingKind::Spot).in_short(gist);
     Some(Finding {
-        remedy: remedy(view, group, &on_spot, &format!("{key}={value}")).into(),
+        remedy: remedy(replay, group, &on_spot, &format!("{key}={value}")).into(),
         domains: nodes.into_iter().cloned().collect(),
         ..finding.saying(&title, &cause, "")
     })
 }
 
 /// An affinity applies to all members, and leaves one pending whose volume reaches only spot nodes.
-fn remedy(view: &View<'_>, group: &GroupStanding<'_>, on_spot: &[&Member], label: &str) -> String {
+fn remedy(
+    replay: &Replay<'_>,
+    group: &GroupStanding<'_>,
+    on_spot: &[&Member],
+    label: &str,
+) -> String {
+    let view = replay.view;
+    let key = replay.topology.zone_key();
     let needed = words::units(group, group.needed());
     let affinity =
         format!("use node affinity to keep at least {needed} off nodes labelled {label}");
@@ -70,15 +79,20 @@ fn remedy(view: &View<'_>, group: &GroupStanding<'_>, on_spot: &[&Member], label
         let claims = volumes.claims_of(&member.pod).flatten();
         claims.filter_map(|claim| volumes.volume(&claim.volume)).any(|volume| volume.is_local())
     };
-    let zones = BTreeSet::from_iter(tied.iter().filter_map(|it| labels(it.node).get(ZONE)));
+    let zones = BTreeSet::from_iter(tied.iter().filter_map(|it| labels(it.node).get(key)));
     if tied.is_empty() {
         affinity
     } else if zones.is_empty() || tied.iter().any(is_local) {
-        format!("first replace {pods}, whose volumes reach only spot nodes. Then {affinity}")
+        format!(
+            "volumes tie {pods} to spot nodes, so an affinity would leave them pending. Move \
+             members to other nodes one at a time, as the database's manual says. Only then \
+             {affinity}"
+        )
     } else {
         format!(
-            "first add a node that is no spot node in zone {}, because volumes keep {pods} there. \
+            "first add a node that is no spot node in {} {}, because volumes keep {pods} there. \
              Then {affinity}",
+            words::level(key),
             words::names(zones)
         )
     }

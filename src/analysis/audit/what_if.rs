@@ -13,7 +13,6 @@ use crate::analysis::drain::{Blocker, Dependents, DrainReport, Drains, longhorn}
 use crate::analysis::forecast::Scheduling;
 use crate::analysis::local_data::LocalData;
 use crate::analysis::present::Present;
-use crate::analysis::replay::Replay;
 use crate::analysis::verdict::{LEFT_OUT, unknown_databases};
 use crate::analysis::words::NAMED_MAX;
 use crate::model::{Str, all_of};
@@ -35,7 +34,7 @@ pub(crate) fn drain(
     let view = question.view;
     let nodes = nodes_named(view, names)?;
     let domains = FailureDomains::of(view, question.topology);
-    let replay = Replay::new(view, question.schedulers, question.pods, question.topology);
+    let replay = question.replay();
     // Check the databases of all namespaces, because a drain evicts pods of all of them.
     let standing = ClusterStanding::of_namespace(view, &domains, None);
     let budgets = BudgetIndex::new(question.budgets.unwrap_or_default(), view);
@@ -49,7 +48,7 @@ pub(crate) fn drain(
     report.unknown_budgets = unknown_budgets(view.snapshot(), &standing.groups, &nodes);
     report.may_add_node =
         report.pending() > 0 && nodes.iter().any(|node| view.nodes().info(*node).is_of_karpenter());
-    report.now = Present::of(view, &standing.groups);
+    report.now = Present::of(&replay, &standing.groups);
     let remedies = Remedies::of(question, view.snapshot());
     let blocked = report.nodes.iter().filter(|node| !node.blocked.is_empty());
     let blocked = blocked.filter_map(|it| view.nodes().find(&it.node));

@@ -223,21 +223,21 @@ fn is_tied(view: &View<'_>, pod: &PodInfo) -> bool {
     located(view, pod).any(|volume| volume.nodes.iter().all(is_down))
 }
 
-/// Completes a change that taints `node` as out-of-service. That also starts the other pods of the
-/// node elsewhere, among which can be replicas whose primary is down.
+/// Completes a change whose last step taints `node` as out-of-service. That also starts the other
+/// pods of the node elsewhere, among which can be replicas whose primary is down.
 fn naming_stale_replicas(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     node: &Str,
-    mut change: SuggestedChange,
+    change: SuggestedChange,
 ) -> SuggestedChange {
     let view = &question.view.snapshot().view();
-    let domains = question.domains();
+    let replay = question.replay();
     let there = view.nodes().find(node).into_iter().flat_map(|node| view.pods_on(node));
     let mut databases = BTreeSet::new();
     let mut replicas = BTreeSet::new();
     for other in there.filter(|other| other.uid != pod.uid) {
-        let Some(down) = PrimaryFirst::of_pod(view, &domains, other) else { continue };
+        let Some(down) = PrimaryFirst::of_pod(&replay, other) else { continue };
         if down.has_replica(other) && !is_tied(view, other) {
             replicas.insert(format!("{} before {}", other.key, down.primary()));
             if !down.has_member(pod) {
@@ -246,16 +246,20 @@ fn naming_stale_replicas(
         }
     }
 
-    if !databases.is_empty() {
-        let databases = all_of(databases, usize::MAX);
-        change.cause += &format!(". A stale replica of {databases} is on that node too");
-        change = change.second_to(format!("first bring back the primary of {databases}"));
+    if replicas.is_empty() {
+        return change;
     }
-    if !replicas.is_empty() {
-        let replicas = all_of(replicas, usize::MAX);
-        change.add_warning(&format!("the taint can start {replicas}. {STALE}, {LOSS}"));
+    let risk = format!("the taint can start {}. {STALE}, {LOSS}", all_of(replicas, usize::MAX));
+    let SuggestedChange { plugin, cause, mut steps, .. } = change;
+    let taint = steps.pop().map(|taint| taint.adding(Label::Risk, [risk]));
+    steps.extend(taint);
+    if databases.is_empty() {
+        return SuggestedChange::new(&plugin, cause, steps, 0);
     }
-    change
+    let databases = all_of(databases, usize::MAX);
+    let cause = format!("{cause}. A stale replica of {databases} is on that node too");
+    let first = format!("if you can, first bring back the primary of {databases}");
+    SuggestedChange::new(&plugin, cause, steps, 0).second_to(first)
 }
 
 fn on_dead_node(question: &ExplainQuestion<'_>, pod: &PodInfo, node: &Str) -> SuggestedChange {

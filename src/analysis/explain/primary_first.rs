@@ -7,96 +7,101 @@
 
 use std::sync::Arc;
 
+use super::SuggestedChange;
 use super::edit::exists;
 use super::stopped::GonePeers;
-use super::{ExplainQuestion, SuggestedChange};
+use crate::analysis::replay::Replay;
 use crate::api::operators::CLOUDNATIVE_PG;
-use crate::groups::{GroupKey, Primary, Rule};
-use crate::model::{Str, all_of};
-use crate::placement::{DownReason, FailureDomains, Health};
-use crate::safety::is_lost;
-use crate::snapshot::{Group, PodInfo, View};
+use crate::groups::{Definition, GroupKey, PATRONI, Primary, Rule};
+use crate::model::{PodKey, Str, all_of};
+use crate::placement::Health;
+use crate::plugins::new_members::claim;
+use crate::safety::{is_gone, is_lost};
+use crate::snapshot::{PodInfo, View};
 use crate::steps::{Action, Command, Label, Step, without_changes};
 
 /// The most pods that a sentence names.
 const NAMED_MAX: usize = 3;
-/// The preset's page is about replacing a disk, which must not happen now.
 const FAILURES_OF_CLOUDNATIVE_PG: &str = "https://cloudnative-pg.io/docs/current/failure_modes/";
+const FAILOVER_OF_PATRONI: &str =
+    "https://patroni.readthedocs.io/en/latest/patronictl.html#patronictl-failover";
 
 pub(super) const STALE: &str = "It may lack the newest writes. If it starts first";
 pub(super) const LOSS: &str = "it can take over, and these writes are lost";
 
 /// A database that can promote a stale member, of which none works, and whose primary has a label.
 pub(crate) struct PrimaryFirst {
-    pub(super) database: String,
+    pub database: String,
+    pub replicas: Vec<Arc<PodInfo>>,
     /// A sharded database has several. In others, all labels but one are out of date.
-    primaries: Vec<Arc<PodInfo>>,
+    primaries: Vec<DownPrimary>,
     is_sharded: bool,
-    replicas: Vec<Arc<PodInfo>>,
-    /// Whether the data of all primaries is gone.
-    is_lost: bool,
     /// Why the primary would get no new pod, as a clause.
     obstacle: Option<String>,
     manual: Option<Str>,
 }
 
+struct DownPrimary {
+    key: PodKey,
+    /// None if only the label of its claim is left.
+    pod: Option<Arc<PodInfo>>,
+    is_lost: bool,
+}
+
 impl PrimaryFirst {
-    pub(crate) fn of(view: &View<'_>, domains: &FailureDomains, key: &GroupKey) -> Option<Self> {
+    /// None too if the database has no replica.
+    pub(crate) fn of(replay: &Replay<'_>, key: &GroupKey) -> Option<Self> {
+        let view = &replay.view.snapshot().view();
         let group = view.group(key);
         if !group.voters().all(|it| Health::of(view, &it.pod, it.node).is_down()) {
             return None;
         }
 
-        let membership =
-            |pod: &PodInfo| view.memberships(pod).into_iter().find(|it| it.key == *key);
-        let mut pods =
-            Vec::from_iter(group.voters().map(|it| &it.pod).chain(group.waiting.values()));
-        pods.sort_by_key(|pod| &pod.key);
-        let is_primary = |pod: &Arc<PodInfo>| {
-            membership(pod).is_some_and(|membership| membership.primary == Primary::Live)
-        };
-        let (primaries, replicas): (Vec<_>, Vec<_>) =
-            pods.into_iter().cloned().partition(is_primary);
-        let primary = primaries.first()?;
-        let membership = membership(primary)?;
-        if !group.can_promote_stale(primary, &membership) {
+        let ended =
+            replay.controllers.ended().iter().filter(|it| it.key.namespace == key.namespace);
+        let pods = group.pods().cloned().chain(ended.cloned().map(Arc::new));
+        let mut members = Vec::from_iter(pods.filter_map(|pod| {
+            let own = view.memberships(&pod).into_iter().find(|it| it.key == *key)?;
+            Some((pod, own))
+        }));
+        members.sort_by(|(one, _), (other, _)| one.key.cmp(&other.key));
+        let (replica, membership) =
+            members.iter().find(|it| it.1.primary != Primary::Live)?.clone();
+        if !group.can_promote_stale(&replica, &membership) {
             return None;
-        }
-        // A primary that runs is back already, and may only lack the votes of its replicas.
-        let runs = |pod: &PodInfo| pod.running && pod.unready;
-        if runs(primary) && !needs_new_pod(view, primary) {
-            let awaited = GonePeers::of(view, domains, primary, runs);
-            if awaited.is_some() {
-                return None;
-            }
         }
 
         let definition = &membership.definition;
-        let packaging = definition.packaging.as_deref();
-        let is_cloudnative_pg = packaging.is_some_and(|it| it.operator == CLOUDNATIVE_PG);
-        let manual = if is_cloudnative_pg {
-            Some(FAILURES_OF_CLOUDNATIVE_PG.into())
-        } else {
-            primary.manual_of_engine(definition).or_else(|| packaging?.manual.clone())
-        };
+        let mut primaries = Vec::new();
+        let mut replicas = Vec::new();
+        for (pod, membership) in members {
+            if membership.primary == Primary::Live {
+                let is_lost = is_lost(view, &pod);
+                primaries.push(DownPrimary { key: pod.key.clone(), pod: Some(pod), is_lost });
+            } else {
+                replicas.push(pod);
+            }
+        }
+        if primaries.is_empty() {
+            primaries.extend(DownPrimary::without_pod(view, definition, &replicas));
+        }
+        let primary = primaries.first()?;
+        if primary.awaits_votes(replay) {
+            return None;
+        }
         Some(Self {
             database: key.database(),
             is_sharded: matches!(definition.rule, Rule::Copies { .. } | Rule::MastersMajority),
-            is_lost: primaries.iter().all(|pod| is_lost(view, pod)),
-            obstacle: obstacle(view, &group, primary, &replicas, is_cloudnative_pg),
-            manual,
+            obstacle: primary.obstacle(view, definition, &replicas),
+            manual: manual(view, key, definition, &replica),
             primaries,
             replicas,
         })
     }
 
-    pub(super) fn of_pod(view: &View<'_>, domains: &FailureDomains, pod: &PodInfo) -> Option<Self> {
-        let mut own = view.memberships(pod).into_iter().filter(|membership| membership.voter);
-        own.find_map(|membership| Self::of(view, domains, &membership.key))
-    }
-
-    pub(crate) fn has_replicas(&self) -> bool {
-        !self.replicas.is_empty()
+    pub(super) fn of_pod(replay: &Replay<'_>, pod: &PodInfo) -> Option<Self> {
+        let memberships = replay.view.memberships(pod);
+        memberships.iter().find_map(|membership| Self::of(replay, &membership.key))
     }
 
     pub(crate) fn has_replica(&self, pod: &PodInfo) -> bool {
@@ -104,51 +109,52 @@ impl PrimaryFirst {
     }
 
     pub(super) fn has_member(&self, pod: &PodInfo) -> bool {
-        self.replicas.iter().chain(&self.primaries).any(|member| member.key == pod.key)
+        self.has_replica(pod) || self.primaries.iter().any(|primary| primary.key == pod.key)
     }
 
     /// For example `the primary orders-2`.
     pub(super) fn primary(&self) -> String {
         let word = if self.primaries.len() == 1 { "primary" } else { "primaries" };
-        format!("the {word} {}", names(&self.primaries))
+        format!("the {word} {}", all_of(self.primaries.iter().map(|it| &it.key.name), NAMED_MAX))
     }
 
-    /// What the audit advises for the database.
+    /// The advice for the whole database.
     pub(crate) fn advice(&self) -> Step {
-        let risk = format!("start no replica before that. {STALE}, {LOSS}");
+        let when = if self.is_lost() { "before you have decided" } else { "before that" };
+        let risk = format!("start no replica {when}. {STALE}, {LOSS}");
         self.first_step().adding(Label::Risk, [risk])
     }
 
-    /// Replaces the advice for a replica, and completes that for a primary.
+    /// Replaces the advice for a replica, and completes that for a primary. `node` is the pod's.
     pub(super) fn lead(
         &self,
-        question: &ExplainQuestion<'_>,
+        view: &View<'_>,
         pod: &PodInfo,
+        node: Option<&Str>,
         changes: &mut Vec<SuggestedChange>,
     ) {
         if self.has_replica(pod) {
-            let warning = Some(self.what_not_to_do(question, pod));
+            let warning = Some(self.what_not_to_do(view, pod, node));
             let blocked_by = Some(format!("{} is down", self.primary()));
             *changes = vec![SuggestedChange { warning, blocked_by, ..self.instead_of(changes) }];
             return;
         }
-        if self.is_lost {
+        if self.is_lost() {
             *changes = vec![self.instead_of(changes)];
             return;
         }
 
         let others = self.primaries.iter().filter(|other| other.key != pod.key);
-        let others = Vec::from_iter(others.cloned());
+        let others = all_of(others.map(|other| &other.key.name), NAMED_MAX);
         for change in changes.iter_mut() {
             if change.steps.iter().any(|step| self.evicts_replica(step)) {
                 change.steps = without_changes(&change.steps);
                 change.command = None;
             }
-            if !self.is_sharded && !others.is_empty() {
+            if !self.is_sharded && self.primaries.len() > 1 {
                 change.add_warning(&format!(
-                    "{} has the label of the primary too, so {} may have failed earlier. {STALE}, \
-                     {LOSS}",
-                    names(&others),
+                    "{others} has the label of the primary too, so {} may have failed earlier. \
+                     {STALE}, {LOSS}",
                     pod.key.name,
                 ));
             }
@@ -159,6 +165,10 @@ impl PrimaryFirst {
                 .steps
                 .push(self.by_manual("for a new pod, continue as the database's manual says"));
         }
+    }
+
+    fn is_lost(&self) -> bool {
+        self.primaries.iter().all(|primary| primary.is_lost)
     }
 
     fn evicts_replica(&self, step: &Step) -> bool {
@@ -177,14 +187,21 @@ impl PrimaryFirst {
 
     fn first_step(&self) -> Step {
         let primary = self.primary();
-        if self.is_lost {
+        if self.is_lost() {
             return self.by_manual(&format!(
-                "the data of {primary} is gone. Restore a backup, or promote the replica with the \
-                 newest writes, as the database's manual says"
+                "the data of {primary} is gone. Decide with the database's manual whether to \
+                 restore a backup, or to start and promote the replica with the newest writes"
             ));
         }
 
         let why = match self.primaries.as_slice() {
+            [DownPrimary { pod: None, .. }] => {
+                let cause = self.obstacle.as_deref().unwrap_or("its operator's log may say why");
+                return self.by_manual(&format!(
+                    "first bring back {primary}, as the database's manual says. It has no pod: \
+                     {cause}"
+                ));
+            }
             [only] => Command::quorate("why").operand(&only.key),
             _ => Command::quorate("why").operand(&self.database),
         };
@@ -198,52 +215,101 @@ impl PrimaryFirst {
         Step { manual: self.manual.clone(), ..Step::manual(text) }
     }
 
-    fn what_not_to_do(&self, question: &ExplainQuestion<'_>, replica: &PodInfo) -> String {
-        let name = &replica.key.name;
-        let has_primary = |node: &Str| self.primaries.iter().any(|it| it.node_name == *node);
-        let is_dead =
-            |node: &Str| question.view.snapshot().node(node).is_none_or(|it| it.is_not_ready());
-        let how = match question.node {
+    fn what_not_to_do(&self, view: &View<'_>, replica: &PodInfo, node: Option<&Str>) -> String {
+        let primaries = || self.primaries.iter().flat_map(|primary| &primary.pod);
+        let has_primary = |node: &Str| primaries().any(|pod| pod.node_name == *node);
+        let is_dead = |node: &Str| view.snapshot().node(node).is_some_and(|it| it.is_not_ready());
+        let how = match node {
+            _ if replica.terminal => ", so do not delete its pod".to_owned(),
             None => ", so do not help it to get a node".to_owned(),
             Some(node) if is_dead(node) && !has_primary(node) => {
                 format!(", so do not restart, taint or delete node {node}")
             }
             Some(_) => String::new(),
         };
-        format!("{name} must not start before that{how}. {STALE}, {LOSS}")
+        let when = if self.is_lost() { "before you have decided" } else { "before that" };
+        format!("{} must not start {when}{how}. {STALE}, {LOSS}", replica.key.name)
     }
 }
 
-fn names(pods: &[Arc<PodInfo>]) -> String {
-    all_of(pods.iter().map(|pod| &pod.key.name), NAMED_MAX)
+impl DownPrimary {
+    /// CloudNativePG gives each claim the role of its member, and the name of its pod.
+    fn without_pod(
+        view: &View<'_>,
+        definition: &Definition,
+        replicas: &[Arc<PodInfo>],
+    ) -> Option<Self> {
+        let role = definition.role.as_ref()?;
+        let pod = replicas.first()?;
+        let own = pod.named_claims().filter_map(|name| claim(pod, name, view));
+        let names = own.flat_map(|own| view.snapshot().groups().claims_beside(own));
+        let labelled = names.filter_map(|name| claim(pod, name, view)).find(|claim| {
+            claim.labels.get(&role.key).is_some_and(|value| role.primary.contains(value))
+        })?;
+        let is_mounted = |pod: &Arc<PodInfo>| pod.named_claims().any(|it| *it == labelled.key.name);
+        let primary =
+            Self { key: labelled.key.clone(), pod: None, is_lost: is_gone(view, labelled) };
+        (!replicas.iter().any(is_mounted)).then_some(primary)
+    }
+
+    /// Whether its pod is gone, has ended, is being deleted, or is on a node that may not return.
+    fn needs_new_pod(&self, view: &View<'_>) -> bool {
+        self.pod.as_ref().is_none_or(|pod| {
+            let works = view.snapshot().node(&pod.node_name).is_some_and(|it| !it.is_not_ready());
+            pod.terminal || pod.terminating || (!pod.node_name.is_empty() && !works)
+        })
+    }
+
+    /// Whether it is back already, and only lacks the votes of its replicas.
+    fn awaits_votes(&self, replay: &Replay<'_>) -> bool {
+        let runs = |pod: &PodInfo| pod.running && pod.unready;
+        self.pod.as_ref().is_some_and(|pod| {
+            runs(pod)
+                && !self.needs_new_pod(replay.view)
+                && GonePeers::of(replay.view, &replay.domains, pod, runs).is_some()
+        })
+    }
+
+    /// Why its new pod would only be created after a replica has started.
+    fn obstacle(
+        &self,
+        view: &View<'_>,
+        definition: &Definition,
+        replicas: &[Arc<PodInfo>],
+    ) -> Option<String> {
+        if !self.needs_new_pod(view) {
+            return None;
+        }
+        let name = &self.key.name;
+        if is_cloudnative_pg(definition) {
+            let is_pending = |pod: &&Arc<PodInfo>| exists(pod) && pod.node_name.is_empty();
+            let other = &replicas.iter().find(is_pending)?.key.name;
+            return Some(format!(
+                "CloudNativePG creates no pod for {name} while {other} is pending"
+            ));
+        }
+        let groups = view.snapshot().groups();
+        let earlier = replicas.iter().find(|it| groups.starts_after(&self.key, &it.key))?;
+        Some(format!(
+            "with OrderedReady, its StatefulSet creates {name} only after the replica {} is ready",
+            earlier.key.name
+        ))
+    }
 }
 
-/// Whether the pod is being deleted, or has a node that may never come back.
-fn needs_new_pod(view: &View<'_>, pod: &PodInfo) -> bool {
-    let Some(node) = view.snapshot().node_of(&pod.uid) else { return false };
-    matches!(Health::of(view, pod, node), Health::Down(reason) if reason != DownReason::NotReady)
+fn is_cloudnative_pg(definition: &Definition) -> bool {
+    definition.packaging.as_ref().is_some_and(|it| it.operator == CLOUDNATIVE_PG)
 }
 
-/// Why a new pod of the primary would only be created after a replica has started.
-fn obstacle(
-    view: &View<'_>,
-    group: &Group,
-    primary: &PodInfo,
-    replicas: &[Arc<PodInfo>],
-    is_cloudnative_pg: bool,
-) -> Option<String> {
-    if !needs_new_pod(view, primary) {
-        return None;
+/// The page of a preset comes last, and without its section: that is about replacing a disk.
+fn manual(view: &View<'_>, key: &GroupKey, definition: &Definition, pod: &PodInfo) -> Option<Str> {
+    if is_cloudnative_pg(definition) {
+        return Some(FAILURES_OF_CLOUDNATIVE_PG.into());
     }
-    let name = &primary.key.name;
-    if is_cloudnative_pg {
-        let pending = &group.waiting.values().find(|pod| exists(pod))?.key.name;
-        return Some(format!("CloudNativePG creates no pod for {name} while {pending} is pending"));
+    let questions = view.snapshot().groups().questions(key, pod);
+    if questions.iter().any(|(question, _)| question.name == PATRONI.name) {
+        return Some(FAILOVER_OF_PATRONI.into());
     }
-    let groups = view.snapshot().groups();
-    let earlier = replicas.iter().find(|it| groups.starts_after(&primary.key, &it.key))?;
-    Some(format!(
-        "with OrderedReady, its StatefulSet creates {name} only after the replica {} is ready",
-        earlier.key.name
-    ))
+    let of_preset = || definition.packaging.as_ref()?.manual.as_ref()?.split('#').next();
+    pod.manual_of_engine(definition).or_else(|| of_preset().map(Str::from))
 }

@@ -97,8 +97,10 @@ fn member_ahead(
     group: &Group,
     membership: &Membership,
 ) -> Option<MembersWithNewerWrites> {
-    if let Some(primary) = group.voters().find(|it| it.membership.primary == Primary::Live) {
-        let names = format!("the primary {}", primary.pod.key.name);
+    let is_primary =
+        |pod: &PodInfo| view.memberships(pod).iter().any(|it| it.primary == Primary::Live);
+    if let Some(primary) = group.pods().find(|pod| is_primary(pod)) {
+        let names = format!("the primary {}", primary.key.name);
         return Some(MembersWithNewerWrites { remedy: format!("first bring back {names}"), names });
     }
 
@@ -150,8 +152,8 @@ pub(super) fn guard(
     changes: &mut Vec<SuggestedChange>,
 ) -> bool {
     let view = &question.view.snapshot().view();
-    if let Some(database) = PrimaryFirst::of_pod(view, &question.domains(), pod) {
-        database.lead(question, pod, changes);
+    if let Some(database) = PrimaryFirst::of_pod(&question.replay(), pod) {
+        database.lead(view, pod, question.node, changes);
         if database.has_replica(pod) {
             return true;
         }

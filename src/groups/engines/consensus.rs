@@ -72,6 +72,7 @@ pub(super) const VAULT: Engine = Engine {
 
 pub(super) const NATS: Engine = Engine {
     name: "nats",
+    is_sharded: true,
     can_lack_raft: true,
     title: "NATS",
     images: &["nats", "nats-server"],
@@ -84,6 +85,7 @@ pub(super) const NATS: Engine = Engine {
 
 pub(super) const RABBITMQ: Engine = Engine {
     name: "rabbitmq",
+    is_sharded: true,
     title: "RabbitMQ",
     manual: |_| Some("https://www.rabbitmq.com/docs/quorum-queues#member-management"),
     images: &["rabbitmq"],

@@ -8,6 +8,7 @@ use crate::groups::terms::Fact;
 
 pub(super) const KAFKA: Engine = Engine {
     name: "kafka",
+    is_sharded: true,
     title: "Kafka",
     manual: |_| {
         Some(

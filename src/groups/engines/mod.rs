@@ -42,6 +42,8 @@ pub(crate) struct Engine {
     pub tested: bool,
     /// Whether a single member without a claim is usually a cache, whose data nobody misses.
     pub is_often_cache: bool,
+    /// Whether a member has only a part of the data, so that a majority says nothing about copies.
+    pub is_sharded: bool,
     /// Whether the engine also runs without its Raft group, which needs volumes.
     pub can_lack_raft: bool,
     /// The command or HTTP request with which a user can verify Quorate's assumptions.
@@ -89,6 +91,7 @@ const fn engine(restart: Restart, election: Election) -> Engine {
         other_election: |_| None,
         tested: false,
         is_often_cache: false,
+        is_sharded: false,
         can_lack_raft: false,
         check: Check::None,
         awareness: None,

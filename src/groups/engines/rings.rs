@@ -8,6 +8,7 @@ use crate::groups::terms::Fact;
 
 pub(super) const GRAFANA: Engine = Engine {
     name: "grafana",
+    is_sharded: true,
     title: "Loki, Mimir, Tempo, Pyroscope, Cortex",
     manual: |server| {
         let applies = ["mimir", "enterprise-metrics"].contains(&server.image());
@@ -35,6 +36,7 @@ pub(super) const GRAFANA: Engine = Engine {
 
 pub(super) const THANOS: Engine = Engine {
     name: "thanos",
+    is_sharded: true,
     title: "Thanos Receive",
     manual: |_| Some("https://thanos.io/tip/components/receive.md/"),
     images: &["thanos"],

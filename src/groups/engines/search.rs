@@ -8,6 +8,7 @@ use crate::groups::terms::Fact;
 
 pub(super) const ELASTICSEARCH: Engine = Engine {
     name: "elasticsearch",
+    is_sharded: true,
     title: "Elasticsearch, OpenSearch",
     manual: |server| {
         let applies = server.image() != "opensearch";

@@ -8,6 +8,7 @@ use crate::groups::terms::Fact;
 
 pub(super) const CASSANDRA: Engine = Engine {
     name: "cassandra",
+    is_sharded: true,
     title: "Cassandra, ScyllaDB",
     manual: |server| {
         let applies = !server.image().starts_with("scylla");
@@ -25,6 +26,7 @@ pub(super) const CASSANDRA: Engine = Engine {
 
 pub(super) const COCKROACHDB: Engine = Engine {
     name: "cockroachdb",
+    is_sharded: true,
     title: "CockroachDB",
     manual: |_| {
         Some("https://www.cockroachlabs.com/docs/stable/node-shutdown?filters=decommission")
@@ -38,6 +40,7 @@ pub(super) const COCKROACHDB: Engine = Engine {
 
 pub(super) const YUGABYTEDB: Engine = Engine {
     name: "yugabytedb",
+    is_sharded: true,
     title: "YugabyteDB",
     manual: |_| Some("https://docs.yugabyte.com/stable/troubleshoot/cluster/replace_tserver"),
     images: &["yugabyte"],
@@ -67,6 +70,7 @@ pub(super) const CLICKHOUSE: Engine = Engine {
 
 pub(super) const MINIO: Engine = Engine {
     name: "minio",
+    is_sharded: true,
     title: "MinIO",
     manual: |_| {
         Some(

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Planner;
 use crate::api::{self, ObjectMeta, Objects};
 use crate::model::{Resources, Str};
-use crate::placement::{HOST, ZONE};
+use crate::placement::HOST;
 use crate::sim::experiment::POOL;
 use crate::sim::new_node::new_node_like;
 use crate::snapshot::NodeInfo;
@@ -50,7 +50,8 @@ impl<'a> Pool<'a> {
         keys.remove(HOST);
 
         // A zone that is down gets no new nodes.
-        let zone_of = |node: &'a api::Node| node.metadata.labels.get(ZONE);
+        let zone_of =
+            |node: &'a api::Node| node.metadata.labels.get(planner.simulation.topology.zone_key());
         let working = cluster.nodes.iter().filter(|node| !NodeInfo::new(node).is_not_ready());
         let open: BTreeSet<&Str> = working.filter_map(zone_of).collect();
         let is_open = |node: &&'a api::Node| zone_of(node).is_none_or(|zone| open.contains(zone));
@@ -59,7 +60,7 @@ impl<'a> Pool<'a> {
         for template in cluster.nodes.iter().filter(is_open).filter(|node| is_usable(node)) {
             let ObjectMeta { labels, name: node, .. } = &template.metadata;
             let name = POOL_LABELS.iter().find_map(|key| labels.get(key));
-            let zone = labels.get(ZONE).cloned().unwrap_or_default();
+            let zone = zone_of(template).cloned().unwrap_or_default();
             let size = Resources::from_amounts(&template.status.allocatable);
             let size = (size.milli_cpu, size.memory >> 30);
             let taints = template.spec.taints.iter().filter(|taint| !taint.is_passing());

@@ -1,7 +1,7 @@
 //! Finds the page of a database's manual to which advice refers.
 
 use super::Groups;
-use crate::groups::{Definition, GroupKey};
+use crate::groups::{Definition, Election, GroupKey};
 use crate::model::Str;
 use crate::snapshot::PodInfo;
 
@@ -19,6 +19,12 @@ impl Groups {
         let of_engine = pod.manual_of_engine(definition);
         if of_engine.is_some() && self.is_redis_cluster(key) {
             return Some(REDIS_CLUSTER.into());
+        }
+        // The page of an operator that offers both is about replication, and not about Galera.
+        let switched = self.get(key).and_then(|group| group.settings.as_ref()?.election);
+        if switched == Some(Election::Majority) && definition.terms.election == Some(Election::Any)
+        {
+            return None;
         }
         definition.packaging.as_ref().and_then(|it| it.manual.clone()).or(of_engine)
     }

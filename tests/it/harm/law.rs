@@ -218,7 +218,9 @@ fn random_cluster(seed: u64) -> Dump {
     let chance = &mut ChaCha8Rng::seed_from_u64(seed);
     let nodes = ["a1", "a2", "b1", "b2", "c1", "c2"];
     let disks = *[Disks::Network, Disks::Zonal, Disks::Zonal, Disks::Local].choose(chance).unwrap();
-    let other = *["qdrant", "nats", "mongo", "cassandra", "redis"].choose(chance).unwrap();
+    let other = *["qdrant", "nats", "mongo", "cassandra", "redis", "elasticsearch", "kafka"]
+        .choose(chance)
+        .unwrap();
     let [orders, wiki, ledger, locks, bus, events, others] = &[2, 2, 3, 3, 3, 3, 3].map(|size| {
         let states = ["", "", "", "", "", "", "", "", "", "", ":pending", ":unready"];
         let mut member =

@@ -55,7 +55,40 @@ fn the_taint_of_the_primarys_node_names_the_replicas_that_it_starts() {
 
     let crossed = site().cloudnative_pg("a1 b1", "c1").zalando("b1 a1", "c1").dump;
     let answer = dead(crossed, &["a1", "b1"]).ask("why shop/orders-1");
-    answer.says("Fix: First bring back the primary of shop/wiki").says(&taint("a1"));
+    answer.says("Fix: If you can, first bring back the primary of shop/wiki").says(&taint("a1"));
+}
+
+#[test]
+fn a_pod_that_has_ended_or_is_gone_keeps_its_role() {
+    let dump = || site("a1 b1 c1", Disks::Network).cloudnative_pg("a1 b1", "c1").dump;
+    let failed = |pod| {
+        let mut dump = dump();
+        dump.get("Pod", pod)["status"] = json!({"phase": "Failed"});
+        dump
+    };
+    let mut gone = dump();
+    gone.remove("Pod", "orders-1");
+    for dump in
+        [dead(failed("orders-2"), &["a1"]), dead(failed("orders-1"), &["b1"]), dead(gone, &["b1"])]
+    {
+        for line in ["audit", "why shop/orders-2"] {
+            dump.ask(line).says("First bring back the primary orders-1").omits("Run:");
+        }
+    }
+}
+
+#[test]
+fn forecasts_and_shared_cards_keep_the_order_too() {
+    let order = "a replica that starts before the primary can lose writes";
+    let dump = case("stale-two-hosts");
+    for line in ["what-if lose n1", "what-if drain n1"] {
+        dump.ask(line).says("First bring back the primary orders-2").omits("out-of-service");
+    }
+    dump.ask("what-if upgrade").says(order);
+
+    let both = site("a1 a2 b1 b2 c1", Disks::Network).cloudnative_pg("a1 b1", "c1");
+    let both = dead(both.zalando("b1 a1", "c1").dump, &["a1", "b1"]);
+    both.ask("audit").says("In shop/orders and shop/wiki").says(order);
 }
 
 #[test]

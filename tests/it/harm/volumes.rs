@@ -35,6 +35,8 @@ fn the_card_names_the_domain_and_only_a_way_that_would_allow_the_move() {
     for (dump, place, way) in [
         (case("copies-one"), "in zone zone-c", Some(STATE_COPIES)),
         (crowded("cassandra:5"), "in zone c", Some(STATE_COPIES)),
+        (crowded("elasticsearch:9"), "in zone c", Some(STATE_COPIES)),
+        (crowded("kafka:4"), "in zone c", Some(STATE_COPIES)),
         (case("copies-unknown-master"), "on host n3 or n4", Some(ASK)),
         (case("copies-queue"), "in zone zone-c", None),
         (case("copies-live-scylla"), "in zone zone-c", None),
@@ -55,6 +57,12 @@ fn known_copies_allow_the_move_unless_the_recipe_has_a_caution() {
     assert!(loses_claim(&case("two-moves"), "plan"));
     assert!(loses_claim(&crowded("etcd:3.6"), "plan"));
     assert!(loses_claim(&with_policy(case("copies-one"), "db", json!({"app": "qdrant"})), "plan"));
+    let majority = with_policy(case("copies-one"), "db", json!({"app": "qdrant"})).set(
+        "copies",
+        "spec",
+        json!({"selector": {"matchLabels": {"app": "qdrant"}}, "rule": "majority"}),
+    );
+    assert!(!loses_claim(&majority, "plan"));
     let queue = json!({"app.kubernetes.io/component": "rabbitmq"});
     assert!(!loses_claim(&with_policy(case("copies-queue"), "db", queue), "plan"));
 }

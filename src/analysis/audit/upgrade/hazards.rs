@@ -43,7 +43,7 @@ impl Upgrade<'_> {
         let replaced: NodeSet = replaced.filter_map(|(name, _)| find(name)).collect();
         let infos = nodes.iter().map(|node| view.nodes().info(node));
         let mut report = UpgradeReport {
-            now: Present::of(view, groups),
+            now: Present::of(&self.question.replay(), groups),
             nodes: nodes.len(),
             replace: !replaced.is_empty(),
             replaced: replaced.len(),
