@@ -12,8 +12,6 @@ pub(crate) struct Packaging {
     pub operator: Str,
     pub variants: Vec<Variant>,
     pub health: Option<HealthField>,
-    /// Whether an operator runs the database. Some set no owner on their StatefulSets.
-    pub has_operator: bool,
     /// Whether the members of some part have only a piece of the data.
     pub is_sharded: bool,
     pub manual: Option<Str>,

@@ -401,7 +401,6 @@ impl Preset {
             operator: operator.map_or_else(|| self.name.clone(), Str::from),
             variants: self.variants.clone().unwrap_or_default(),
             health: resource.and_then(DeclaringResource::health_field),
-            has_operator: resource.is_some(),
             is_sharded: self.parts.iter().any(|part| {
                 part.replication_factor.is_some()
                     || part.copies.as_ref().is_some_and(Copies::is_unknown)

@@ -121,19 +121,15 @@ pub(super) fn down_nodes(now: &Present, call: &Invocation) -> String {
     }
 }
 
-/// The warning for databases of which no member works. Empty if there are none.
-pub(super) fn primaries_first<'a>(databases: impl IntoIterator<Item = &'a String>) -> String {
-    let names = all_of(BTreeSet::from_iter(databases), 2);
-    if names.is_empty() {
-        return names;
+/// Warns of the databases whose primaries have to start first. Starts with a space, unless it is
+/// empty.
+pub(super) fn primaries_first(now: &Present) -> String {
+    let databases = BTreeSet::from_iter(now.stale_replicas.values().map(|it| &it.database));
+    if databases.is_empty() {
+        return String::new();
     }
-    format!("In {names}, a replica that starts before the primary can lose writes")
-}
-
-/// The same about the present, after a space.
-pub(super) fn primaries_first_now(now: &Present) -> String {
-    let warning = primaries_first(now.stale_replicas.values().map(|it| &it.database));
-    if warning.is_empty() { warning } else { format!(" {warning}.") }
+    let names = all_of(databases, 2);
+    format!(" In {names}, a replica that starts before the primary can lose writes.")
 }
 
 /// Which databases a verdict is about that follows those that are down or were not read.

@@ -6,7 +6,7 @@ use super::card::Card;
 use super::caveats::Assumptions;
 use super::drain::doubts;
 use super::entry::Entry;
-use super::headline::primaries_first_now;
+use super::headline::primaries_first;
 use super::headline::{MissingInput, down_nodes, opening, within};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
@@ -94,7 +94,7 @@ impl LossView<'_> {
             others if others == 0 || databases.is_empty() => String::new(),
             others => format!(" It is not known whether {others} more would."),
         };
-        let order = primaries_first_now(&if_lost.now);
+        let order = primaries_first(&if_lost.now);
         let failed = if if_lost.has_happened { "stayed down" } else { "failed" };
         let down = if if_lost.has_happened { "" } else { &down_nodes(&if_lost.now, call) };
         format!("{opening}If {lost}{hosts} {failed}, {result}.{doubt}{down}{order}")

@@ -13,7 +13,6 @@ use itertools::Itertools;
 
 use super::card::{Card, PLACES_SHOWN_MAX};
 use super::entry::Entry;
-use super::headline::primaries_first;
 use super::invocation::Invocation;
 use crate::analysis::audit::Severity;
 use crate::analysis::gist::{Effect, Subject};
@@ -372,13 +371,12 @@ impl<'a> Topic<'a> {
             && self.effect().is_outage()
             && let Some(nodes) = self.down_nodes()
         {
-            let fix = format!("wait, or bring {nodes} back. The command below has more options");
-            let ordered = self.entries.iter().filter(|entry| entry.gist.needs_primary_first);
-            let risk = primaries_first(ordered.flat_map(|entry| &entry.gist.databases));
-            return Card::untitled()
-                .say(Label::Fix, &fix)
-                .say(Label::Risk, &risk)
-                .then(&more(first));
+            let fix = if self.entries.iter().any(|entry| entry.gist.needs_primary_first) {
+                format!("wait, or bring {nodes} back, each primary before its replicas")
+            } else {
+                format!("wait, or bring {nodes} back. The command below has more options")
+            };
+            return Card::untitled().say(Label::Fix, &fix).then(&more(first));
         }
 
         // An example must not hide that the fix of another database has a risk.

@@ -9,7 +9,7 @@ use super::drain::{
 };
 use super::entry::Entry;
 use super::failure::failure_text;
-use super::headline::primaries_first_now;
+use super::headline::primaries_first;
 use super::headline::{MissingInput, down_nodes, opening};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
@@ -37,7 +37,7 @@ pub(crate) fn upgrade_text(
     let (opening, other) = opening(&report.now.down, MissingInput::of(&report.now));
     let hangs = report.outcome != Ending::Finishes;
     let down = if hangs {
-        down_nodes(&report.now, call) + &primaries_first_now(&report.now)
+        down_nodes(&report.now, call) + &primaries_first(&report.now)
     } else {
         String::new()
     };

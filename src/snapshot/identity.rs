@@ -32,10 +32,12 @@ impl View<'_> {
     /// None if only people manage the StatefulSet of the pod.
     pub(crate) fn owner_of_set(&self, pod: &PodInfo) -> Option<SetOwner> {
         let snapshot = self.snapshot();
-        let memberships = self.memberships(pod);
-        let mut presets = memberships.iter().filter_map(|it| it.definition.packaging.as_ref());
-        let owners = snapshot.groups().owners(pod);
-        if owners.iter().any(|owner| owner.is_custom()) || presets.any(|it| it.has_operator) {
+        // Some operators set no owner on their StatefulSets.
+        let has_resource = self.memberships(pod).iter().any(|it| {
+            let database = PodKey::new(it.key.namespace.clone(), it.key.cluster.clone());
+            !snapshot.groups().custom_resources(&database).is_empty()
+        });
+        if has_resource || snapshot.groups().owners(pod).iter().any(|owner| owner.is_custom()) {
             return Some(SetOwner::Operator);
         }
         let set = PodKey::new(pod.key.namespace.clone(), pod.stateful_set()?.clone());

@@ -50,7 +50,7 @@
 - pod: lost/files-2
   cause: the volume of claim data-files-2 is on node old-1, which no longer exists
   command: >-
-    kubectl patch pv/lost-files-2 --type json --patch '[{"op":"test","path":"/spec/claimRef/namespace","value":"lost"},{"op":"add","path":"/spec/persistentVolumeReclaimPolicy","value":"Retain"}]' && kubectl taint nodes a1 b1 quorate.dev/closed:NoSchedule && kubectl delete --namespace lost pvc/data-files-2 --wait=false && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"files-2"}}' | kubectl create --raw /api/v1/namespaces/lost/pods/files-2/eviction -f - && kubectl taint nodes a1 b1 quorate.dev/closed:NoSchedule-
+    kubectl patch pv/lost-files-2 --type json --patch '[{"op":"test","path":"/spec/claimRef/namespace","value":"lost"},{"op":"add","path":"/spec/persistentVolumeReclaimPolicy","value":"Retain"}]' && kubectl taint nodes a1 b1 quorate.dev/closed-24f4cb9f:NoSchedule && kubectl delete --namespace lost pvc/data-files-2 --wait=false && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"files-2"}}' | kubectl create --raw /api/v1/namespaces/lost/pods/files-2/eviction -f - && kubectl taint nodes a1 b1 quorate.dev/closed-24f4cb9f:NoSchedule-
 - pod: policy/ledger-3
   cause: no zone may have more than 1 of the 4 members of policy/ledger
   manual: add a node in another zone

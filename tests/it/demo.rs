@@ -44,7 +44,7 @@ fn printed(line: &str) -> String {
 #[test]
 #[ignore = "needs an optimized build"]
 fn each_answer_fits_one_screen() {
-    for (line, lines_max) in [("simulate --seed 0", 45), ("plan", 45), ("fix shop/queue", 35)] {
+    for (line, lines_max) in [("simulate --seed 0", 45), ("plan", 45), ("fix billing/ledger", 35)] {
         let text = printed(&format!("{line} --demo"));
         assert!(text.lines().count() <= lines_max, "{text}");
         assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");

@@ -119,7 +119,7 @@ fn databases_are_selected_by_name_or_by_labels() {
         .says("billing/ledger")
         .omits("queue");
     run("plan shop/queue --demo", &[])
-        .exits(0)
+        .exits(1)
         .shows(&["queue-server-1", "shop/queue --commands"], &["ledger"]);
     run("why shop/orders --demo", &[]).exits(0).says("shop/orders-3");
     run("why shop/queue --demo", &[])

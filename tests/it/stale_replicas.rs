@@ -107,7 +107,7 @@ fn the_audit_leads_to_the_plan_whatever_becomes_of_the_drained_host() {
     let gone = Dump(dump.0.clone()).without(&["n2"]);
     for (dump, advice) in [
         (dump, "Uncordon node n2 after its maintenance. If no node returns, add a node"),
-        (dead, "are ready again. If no node returns, add a node"),
+        (dead, "are ready again. If they do not return, replace them"),
         (back, "Move pod db-2 from node n1 to node n2"),
         (gone, "Add a node"),
     ] {
@@ -166,6 +166,9 @@ fn the_primary_comes_first_and_its_replica_has_only_the_risk() {
 fn only_its_claim_may_show_the_primary() {
     let mut dump = case("pending-replica");
     dump.remove("Pod", "carts-2");
+    dump.ask("why db/carts-1").says("First bring back the primary carts-2").omits("uncordon");
+    dump.get("PersistentVolumeClaim", "carts-2")["metadata"]["labels"]["cnpg.io/instanceRole"] =
+        json!("replica");
     dump.ask("why db/carts-1").says("before the member with the claim carts-2").says(RISK);
 }
 

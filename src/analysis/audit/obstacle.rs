@@ -156,8 +156,8 @@ impl Obstacle {
 
     /// Converts the obstacle into one step of advice, whose text has both the remedy and the cause.
     pub(crate) fn into_step(self) -> Step {
-        self.remedy
-            .adding(Label::Cause, [format!("no member can move now, because {}", self.because)])
+        let opening = if self.is_left_to_manual { "" } else { "no member can move now, because " };
+        self.remedy.adding(Label::Cause, [format!("{opening}{}", self.because)])
     }
 }
 

@@ -66,16 +66,14 @@ pub(super) fn finding(
     let primary_first = PrimaryFirst::of(replay, &group.key);
     if let Some(database) = &primary_first {
         steps = vec![database.advice()];
+        // A card for several databases says to bring their nodes back, so it names no replica's.
+        down.values_mut().for_each(|members| members.retain(|it| !database.has_replica(&it.pod)));
+        down.retain(|_, members| !members.is_empty());
     }
     let urgent = if group.gaps.contains(&Gap::NoPrimary) { repair_operator(group) } else { None };
 
     let name = words::name(view.snapshot(), &group.key);
     let (severity, effect, title, impact) = consequence(&name, group, &replay.domains);
-    // A card for several databases says to bring their nodes back, so it must not name a replica's.
-    if let Some(database) = &primary_first {
-        down.values_mut().for_each(|members| members.retain(|it| !database.has_replica(&it.pod)));
-        down.retain(|_, members| !members.is_empty());
-    }
     let gist = match effect {
         Effect::NoWrites => Gist::new(effect).because(Gap::NoPrimary),
         _ if urgent.is_some() => Gist::new(effect),

@@ -95,7 +95,9 @@ pub fn tested_presets() -> &'static str {
             let mut preset: Value = serde_saphyr::from_str(file(name).unwrap()).unwrap();
             let replace = preset["parts"][0]["remedy"]["replace"].as_object_mut().unwrap();
             replace.remove("caution");
+            replace.remove("cautionForFirst");
             replace.insert("tested".to_owned(), "a stand-in".into());
+            preset["parts"][0]["copies"]["basis"] = "design".into();
             fs::write(format!("{folder}/{name}.yaml"), preset.to_string()).unwrap();
         }
         folder

@@ -88,7 +88,7 @@ fn forecasts_and_shared_cards_keep_the_order_too() {
 
     let both = site("a1 a2 b1 b2 c1", Disks::Network).cloudnative_pg("a1 b1", "c1");
     let both = dead(both.zalando("b1 a1", "c1").dump, &["a1", "b1"]);
-    both.ask("audit").says("In shop/orders and shop/wiki").says(order);
+    both.ask("audit").says("each primary before its replicas");
 }
 
 #[test]

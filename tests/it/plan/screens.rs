@@ -25,8 +25,8 @@ fn a_move_is_one_line_with_its_cost() {
     run(&tested("plan --demo --commands"), &[])
         .exits(0)
         .says("kubectl delete --namespace billing pvc/");
-    let untested = ["classic queues", "has not tested"];
-    run("plan --demo", &[]).exits(0).shows(&untested, &["--apply"]);
+    let untested = ["Not fixed: shop/queue", "has not tested"];
+    run("plan --demo", &[]).exits(1).shows(&untested, &[]);
 
     let no_claim = "no volume claim";
     newcomer("plan --snapshot @zone-a.json").exits(0).says(no_claim).omits("starts empty");

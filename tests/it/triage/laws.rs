@@ -72,7 +72,8 @@ impl Screen {
             line: format!("{line} --snapshot {dump}"),
         };
         screen.require(screen.text.lines().count() <= LINES_MAX, "at most 50 lines");
-        let is_command = |line: &&str| ["quorate", "kubectl"].iter().any(|it| line.contains(it));
+        let is_command =
+            |line: &&str| ["quorate", "kubectl", "https://"].iter().any(|it| line.contains(it));
         let mut lines = screen.text.lines().filter(|line| !is_command(line));
         screen.require(lines.all(|line| line.chars().count() <= COLUMNS_MAX), "80 columns");
         Some(screen)

@@ -102,7 +102,9 @@ fn why_starts_with_a_database_that_has_no_primary() {
     let dump = dump.set("geo-pg", "status", json!({}));
     for line in ["why", "why db/geo-pg", "why db/geo-pg-2"] {
         let answer = dump.ask(line);
-        answer.starts_with("High: db/geo-pg may be unable to take writes").omits("No database pod");
+        answer
+            .starts_with("Critical: db/geo-pg may be unable to take writes")
+            .omits("No database pod");
         assert_eq!(dump.json(line)["withoutPrimary"][0]["group"], "db/geo-pg/instances");
     }
     assert_eq!(dump.json("why")["stopped"], json!([]));
@@ -125,7 +127,9 @@ fn arguments_take_short_names_and_json_keeps_whole_ones() {
         assert_eq!(report, cloud().json(&line(&whole)), "{verb}");
         check_json(&report, &[&whole], &[]);
     }
-    outage().ask("why db/geo-pg-2").shows(&["Node b-10-0-20-41 is", "nodes b-10-0-20-41.eu"], &[]);
+    outage()
+        .ask("why db/geo-pg-1")
+        .shows(&["Node b-10-0-71-164 is", "nodes b-10-0-71-164.eu"], &[]);
 }
 
 #[test]

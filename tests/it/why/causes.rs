@@ -29,6 +29,17 @@ fn why_names_the_scheduler_of_the_pod() {
 }
 
 #[test]
+fn the_cause_is_named_for_a_member_that_keeps_its_volume() {
+    for (case, pod, cause) in [
+        ("06-opensearch-bootstrap", "logs-masters-0", "is in zone a. The spread constraint"),
+        ("15-strimzi-immediate-pv", "telemetry-dual-2", "is on node d2. Pod telemetry-dual-1"),
+        ("19-clickhouse-stuck", "chi-events-main-2-1-0", "ch-0. Pod chi-events-main-0-0-0"),
+    ] {
+        Dump::case(case).ask(&format!("why {pod}")).says(cause).omits("kubectl delete");
+    }
+}
+
+#[test]
 #[ignore = "needs an optimized build"]
 fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
     let check = |case: &str, pod: &str, names: &[&str], command: &str| {
@@ -42,12 +53,6 @@ fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
         assert!(commands.any(|found| found == command), "{case}: {first:#}");
     };
     check(
-        "06-opensearch-bootstrap",
-        "logs-masters-0",
-        &["claim data-logs-masters-0 is in zone a", "spread constraint"],
-        "kubectl delete --namespace search pvc/data-logs-masters-0 --timeout 60m",
-    );
-    check(
         "10-scylla-cleanup",
         "sct-cluster-us-east1-r1-3",
         &["pod cleanup-sct-cluster-us-east1-r1-0-7xq9w on node scylla-pool-3"],
@@ -58,13 +63,6 @@ fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
         "rook-ceph-mon-c-5d8f7c9b6-xck2v",
         &["node old-3, which the pod selects, does not exist"],
         "kubectl scale --namespace rook-ceph deployment/rook-ceph-mon-c --replicas 0",
-    );
-    check(
-        "15-strimzi-immediate-pv",
-        "telemetry-dual-2",
-        &["claim data-0-telemetry-dual-2 is on node d2", "Pod telemetry-dual-1", "lvm-immediate"],
-        "kubectl annotate --namespace kafka pod/telemetry-dual-2 \
-         strimzi.io/delete-pod-and-pvc=true",
     );
     check(
         "16-cnpg-pooler",
@@ -79,12 +77,6 @@ fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
         &["add a node, or run 3 members", "spec.pxc.size"],
         "kubectl patch --namespace pxc perconaxtradbcluster.pxc.percona.com cluster1 --type merge \
          --patch '{\"spec\":{\"pxc\":{\"size\":3}}}'",
-    );
-    check(
-        "19-clickhouse-stuck",
-        "chi-events-main-2-1-0",
-        &["claim data-chi-events-main-2-1-0 is on node ch-0", "Pod chi-events-main-0-0-0"],
-        "kubectl delete --namespace dwh pvc/data-chi-events-main-2-1-0 --timeout 60m",
     );
     check(
         "22-ensemble-down",

@@ -220,7 +220,8 @@ fn follow(seed: u64, totals: &mut Totals) {
         let is_announced =
             remaining.any(|it| is_own(&it)) || moves.any(|it| it["madeBy"] != "quorate");
         assert!(is_announced, "cluster {seed}: {name} is left: {world:?}\n{plan:#}");
-        totals.announced += 1;
+        // The last two kinds keep their volumes, so Quorate never moves them to another zone.
+        totals.announced += usize::from(kind < 4);
     }
 }
 
