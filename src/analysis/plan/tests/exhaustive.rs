@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::trial::Trial;
 use super::*;
+use crate::analysis::replay::Progress;
 use crate::moves::Members;
 use crate::placement::Stops;
 use crate::safety::piles_up;
@@ -68,7 +69,7 @@ impl Everything<'_> {
             let mut known = BTreeSet::new();
             for new_volumes in [false, true] {
                 let pod = self.replay.view.snapshot().pod(&uid).unwrap();
-                if self.replay.may_move_today(pod, new_volumes).is_err() {
+                if self.replay.may_move(&Progress::default(), pod, None, new_volumes).is_err() {
                     continue;
                 }
                 known.extend(self.replay.view.snapshot().node_of(&uid));
