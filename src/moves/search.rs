@@ -247,14 +247,28 @@ impl<'a> Search<'a> {
     fn downhill(&mut self) -> Vec<Choice> {
         let before = self.outlook();
         let choices = self.candidates().into_iter().flat_map(|member| self.choices(&member, true));
-        let best = choices
-            .filter(|choice| choice.helps(before))
-            .min_by_key(|choice| (choice.outlook, choice.new_volumes));
-        let Some(best) = best else { return Vec::new() };
+        let choices = Vec::from_iter(choices);
+        let helpful = choices.iter().filter(|choice| choice.helps(before));
+        let best = helpful.min_by_key(|choice| (choice.outlook, choice.new_volumes));
+        let best = best.or_else(|| choices.iter().find(|it| self.helps_with_sibling(it, before)));
+        let Some(best) = best.cloned() else { return Vec::new() };
 
         let mut plan = self.after(&best.member, best.first, Self::downhill);
         plan.push(best);
         plan
+    }
+
+    /// Whether this move helps once another member of the same rack has moved too. The members of a
+    /// rack count as one, so a domain gains nothing until the last of them has left.
+    fn helps_with_sibling(&mut self, first: &Choice, before: Outlook) -> bool {
+        let rack = &first.member.rack;
+        if rack.is_none() || first.is_crowded || first.new_volumes || first.outlook > before {
+            return false;
+        }
+        self.after(&first.member, first.first, |search| {
+            let siblings = search.candidates().into_iter().filter(|other| other.rack == *rack);
+            siblings.flat_map(|other| search.choices(&other, false)).any(|it| it.helps(before))
+        })
     }
 
     /// Turns a planned step into a move, and returns it with the node on which the member will
