@@ -126,7 +126,7 @@ impl<'s> Separation<'s, '_> {
         // the moved pods keep their names. A hard rule would leave a member pending if a person has
         // not moved it yet, and no command can check pods whose new names are unknown.
         let is_soft_enough = !is_hard && moves.iter().all(Procedure::keeps_name);
-        if are_apart && (is_automatic || is_soft_enough) {
+        if (are_apart && is_automatic) || is_soft_enough {
             return self.with_rule(steps, remedy);
         }
         let later = "do this only when all members have moved and are ready";
