@@ -113,6 +113,10 @@ fn all_json_fields_exist() {
             let command = format!("{command} --presets {}", tested_presets());
             paths = &paths - &fields(&json(&command), "");
         }
+        // Those of a move by hand occur only for a database that may give up a volume.
+        if !paths.is_empty() && command.starts_with("fix shop/queue") {
+            paths = &paths - &fields(&json(&command.replace("shop/queue", "billing/ledger")), "");
+        }
         missing.extend(paths.into_iter().map(|path| (command.clone(), path)));
     }
     assert!(missing.is_empty(), "{missing:?}");
