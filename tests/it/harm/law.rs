@@ -11,7 +11,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use super::{commands, deletes_volume, gives_up_claim};
+use super::{case, commands, deletes_volume, gives_up_claim};
 use crate::clusters::{HOST, ZONE};
 use crate::command::{Dump, program, saved_as};
 use crate::drains::site::{Disks, cordoned, site};
@@ -288,5 +288,8 @@ fn the_laws_hold_in_all_test_dumps() {
             verdicts.judge(&file, &dump);
         }
     }
+    // No sample may leave out the only dumps for the declared levels and for the exit code.
+    verdicts.judge("a full zone", &case("full-site").replace(SITE, ZONE));
+    verdicts.judge("no primary", &Dump::of("defaults/no-primary"));
     verdicts.check();
 }
