@@ -76,7 +76,7 @@ fn is_lost(dump: &Dump, claim: &str) -> bool {
     volume.is_none_or(|volume| {
         let terms = &volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"];
         let rule = &terms[0]["matchExpressions"][0];
-        let is_local = rule["key"] == HOST || text(&rule["key"]).ends_with("/node");
+        let is_local = [HOST, "/node", "/nodeid"].iter().any(|it| text(&rule["key"]).ends_with(it));
         is_local && !of_kind(dump, "Node").any(|node| name(node) == rule["values"][0])
     })
 }
@@ -102,7 +102,9 @@ fn has_copy(dump: &Dump, pod: &Value) -> bool {
     let is_other_primary = |(other, is_primary): (&Value, bool)| {
         is_primary && name(other) != name(pod) && !is_down(dump, other)
     };
+    // Only its resource shows Typesense, whose members are one Raft group.
     EQUAL_MEMBERS.iter().any(|engine| image.contains(engine))
+        || of_kind(dump, "TypesenseCluster").any(|it| name(pod).starts_with(name(it)))
         || members(dump, pod).into_iter().any(is_other_primary)
 }
 
