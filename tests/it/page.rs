@@ -185,7 +185,7 @@ fn the_page_has_the_marks_the_order_and_the_moves_of_the_terminal() {
     for (arguments, selector, is_shown) in [
         (&["--demo"][..], ".databases summary", ['✗', '✓', '!']),
         (&["-v", worst[0], worst[1]], ".databases summary", ['✗', '✓', '!']),
-        (&["plan", "--demo"], ".finding > .about", ['A', 'A', 'A']),
+        (&["plan", "--demo"], ".finding > .about", ['A', 'N', 'N']),
     ] {
         let run = |format| crate::command::quorate(&[arguments, &[format]].concat()).stdout;
         let file = folder().join("terminal.html");
