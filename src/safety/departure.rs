@@ -8,7 +8,7 @@ use super::conditions::{
     all_members_work, data_is_spare, database_of, drivers_of, gets_no_clone, groups_of,
     has_drivers, is_recreated, keeps_claims, serves_without, sharers_of_disks,
 };
-use super::intact::may_give_up_volume;
+use super::intact::{may_give_up_pod, may_give_up_volume};
 use super::new_claims::can_take_data;
 use super::restrictions::{Restriction, restrictions};
 use crate::model::{PodKey, Str};
@@ -76,6 +76,7 @@ impl Departure<'_> {
                 may_give_up_volume(view, domains, pod, &groups)?;
             }
             if has_node {
+                may_give_up_pod(view, domains, pod, &groups)?;
                 self.may_restart(&groups, target)?;
             }
             if new_volumes && groups.is_empty() {

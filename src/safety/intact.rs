@@ -7,7 +7,7 @@ use super::blocker::Blocker;
 use super::conditions::has_other_primary;
 use super::kept_volume::KeptVolume;
 use super::lost::is_lost;
-use super::restrictions::restart_of;
+use super::restrictions::{has_host_path, keeps_data, restart_of};
 use crate::groups::{Engine, Origin, Primary, Restart, Rule};
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::snapshot::{Member, PodInfo, View};
@@ -45,6 +45,24 @@ pub(super) fn may_give_up_volume(
         return Err(Blocker::KeepsVolume(kept.into()));
     }
     Ok(())
+}
+
+/// The same for the restart of a member whose data is in an `emptyDir`, which ends with its pod.
+pub(crate) fn may_give_up_pod(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    pod: &PodInfo,
+    groups: &[GroupStanding<'_>],
+) -> Result<(), Blocker> {
+    // Beside members with claims, one without is an arbiter, and its `emptyDir` is scratch space.
+    let has_data_without_claims = |group: &GroupStanding<'_>| {
+        keeps_data(group) && !group.pods.voters().any(|member| member.pod.has_claims())
+    };
+    let has_empty_dir = pod.template.mobility.has_local_data && !has_host_path(view, pod);
+    if !has_empty_dir || !groups.iter().any(has_data_without_claims) {
+        return Ok(());
+    }
+    may_give_up_volume(view, domains, pod, groups)
 }
 
 /// What is not known about the copies of the pod's data, as a clause.

@@ -33,6 +33,7 @@ pub(crate) use self::grant::{Grant, OwnClaim};
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::guard::needed_members;
 pub(crate) use self::guard::{EvictionRequest, GUARD_LABEL, is_guarded, rule_on_eviction};
+pub(crate) use self::intact::may_give_up_pod;
 pub(crate) use self::ledger::{Ledger, Limit, Outcome, Ruling};
 pub(crate) use self::lost::{host_without_label, is_gone, is_lost};
 pub(crate) use self::new_claims::can_take_data;

@@ -72,7 +72,11 @@ impl Obstacle {
         Some(match verdict {
             Err(Blocker::KeepsVolume(kept)) => {
                 let place = place_to_fill(group, domains, &open);
-                let because = format!("a move needs a new volume, but {kept}");
+                let because = if member.pod.has_claims() {
+                    format!("a move needs a new volume, but {kept}")
+                } else {
+                    format!("a move erases the data of a member without a claim, and {kept}")
+                };
                 Self {
                     is_left_to_manual: true,
                     ..Self::new(because, kept.remedy(place.as_deref()))

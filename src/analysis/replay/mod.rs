@@ -22,7 +22,8 @@ use crate::model::{PodKey, Str};
 use crate::moves::{Members, Schedulers};
 use crate::placement::{FailureDomains, GroupStanding, Health, Topology, TopologyMemo};
 use crate::safety::{
-    Blocker, Departure, Exposure, Restriction, groups_of, keeps_claims, obeys_closing,
+    Blocker, Departure, Exposure, Restriction, groups_of, keeps_claims, may_give_up_pod,
+    obeys_closing,
 };
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::{Action, Step};
@@ -262,7 +263,9 @@ impl<'a> Replay<'a> {
         if !is_harmless {
             let Self { domains, .. } = self;
             let departure = Departure { view: &view, domains, pod, away: &progress.away };
-            departure.forced(&groups_of(&view, domains, pod)).into_restrictions()?;
+            let groups = groups_of(&view, domains, pod);
+            departure.forced(&groups).into_restrictions()?;
+            may_give_up_pod(&view, domains, pod, &groups)?;
         }
 
         let Some(mut successor) = self.patched(pod, patch) else { return Ok(()) };

@@ -78,6 +78,21 @@ fn a_move_that_keeps_the_volume_stays_and_so_does_the_advice_for_a_lost_one() {
 }
 
 #[test]
+fn data_in_an_empty_dir_is_kept_like_that_in_a_claim() {
+    let plan = |image| {
+        let dump = site("a1 a2 b1 c1", Disks::Network).plain("db", image, "a1 a2 b1").dump;
+        let volumes = json!([{"name": "data", "emptyDir": {}}]);
+        dump.with("Pod", |pod| pod["spec"]["volumes"] = volumes.clone()).ask("plan --commands")
+    };
+    for image in ["cassandra:5", "kafka:4", "mongo:8"] {
+        let answer = plan(image);
+        answer.exits(1).says("erases the data of a member without a claim");
+        answer.omits("eviction").omits("kubectl patch");
+    }
+    plan("etcd:3.6").exits(0).says("eviction");
+}
+
+#[test]
 fn a_retained_volume_is_listed_without_a_command() {
     for name in ["retained-created-again", "retained-all-copies"] {
         let report = case(name).json("audit");
