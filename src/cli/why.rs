@@ -148,7 +148,8 @@ fn answer(
         report.stopped = stopped.iter().filter(is_own).cloned().collect();
         report.is_added = added.contains(&api::Object::key(pod));
         let node = if report.is_stuck() { view.nodes().find(&pod.spec.node_name) } else { None };
-        report.down_zone = node.and_then(|node| down_zone(&view, node));
+        report.down_zone =
+            node.and_then(|node| down_zone(&view, cluster.topology.zone_key(), node));
         anyhow::Ok(report)
     };
 

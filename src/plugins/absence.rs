@@ -61,7 +61,7 @@ impl Outage {
             .filter_map(|node| Some((Absence::of(table.info(node))?, table.name(node), node)))
             .min()?;
 
-        let zone = if absence == Absence::Down { down_zone(view, node) } else { None };
+        let zone = if absence == Absence::Down { down_zone(view, ZONE, node) } else { None };
         Some(Self { absence, node: name.clone(), zone })
     }
 
@@ -98,9 +98,9 @@ impl Outage {
     }
 }
 
-/// Returns the zone of `node` if no node in that zone is ready.
-pub(crate) fn down_zone(view: &View<'_>, node: NodeIndex) -> Option<Str> {
-    let zones = view.topology(&ZONE.into());
+/// Returns the zone of `node` if no node in that zone is ready. `key` is the label of zones.
+pub(crate) fn down_zone(view: &View<'_>, key: &str, node: NodeIndex) -> Option<Str> {
+    let zones = view.topology(&key.into());
     let zone = zones.domain(node)?;
     let is_down = zones.nodes(zone).iter().all(|node| view.nodes().info(*node).is_not_ready());
     if is_down { zones.value(zone).cloned() } else { None }

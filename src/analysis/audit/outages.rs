@@ -77,7 +77,7 @@ pub(super) fn finding(
     let gist = match effect {
         Effect::NoWrites => Gist::new(effect).because(Gap::NoPrimary),
         _ if urgent.is_some() => Gist::new(effect),
-        _ => gist(view, effect, &down),
+        _ => gist(view, replay.topology.zone_key(), effect, &down),
     };
     let kind = if is_short { FindingKind::MembersMissing } else { FindingKind::MembersDown };
     let is_at_risk =
@@ -97,7 +97,7 @@ pub(super) fn finding(
 }
 
 /// Findings share their cause if their members are down for the same reason.
-fn gist(view: &View<'_>, effect: Effect, down: &DownVoters<'_>) -> Gist {
+fn gist(view: &View<'_>, zone_key: &str, effect: Effect, down: &DownVoters<'_>) -> Gist {
     let Some(stuck) = down.get(&DownReason::NodeNotReady) else {
         return Gist::new(effect).because(match down.keys().next() {
             None => "members have no node, or no pod",
@@ -105,7 +105,8 @@ fn gist(view: &View<'_>, effect: Effect, down: &DownVoters<'_>) -> Gist {
             Some(_) => "members are not ready",
         });
     };
-    let zones: Option<BTreeSet<Str>> = stuck.iter().map(|it| down_zone(view, it.node)).collect();
+    let zones: Option<BTreeSet<Str>> =
+        stuck.iter().map(|it| down_zone(view, zone_key, it.node)).collect();
     let cause = match zones {
         Some(zones) if zones.len() == 1 => format!("zone {} is down", words::names(&zones)),
         Some(zones) => format!("zones {} are down", words::names(&zones)),

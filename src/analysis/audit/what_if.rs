@@ -17,6 +17,7 @@ use crate::analysis::verdict::{LEFT_OUT, unknown_databases};
 use crate::analysis::words::NAMED_MAX;
 use crate::model::{Str, all_of};
 use crate::placement::{ClusterStanding, FailureDomains, GroupStanding};
+use crate::plugins::eligibility::RequiredNodeAffinity;
 use crate::plugins::reaching_claims_of;
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
 use crate::steps::capital;
@@ -137,7 +138,7 @@ fn note_stranded(
     }
 }
 
-/// Notes the pending pods that their data keeps from other nodes.
+/// Notes the pending pods that their data or their affinity keeps from other nodes.
 fn note_ties(scheduling: Scheduling<'_>, nodes: &[NodeIndex], report: &mut DrainReport) {
     let Scheduling { view, controllers, .. } = scheduling;
     let steps = report.nodes.iter().flat_map(|node| &node.steps);
@@ -155,6 +156,12 @@ fn note_ties(scheduling: Scheduling<'_>, nodes: &[NodeIndex], report: &mut Drain
         {
             let data = if pod.has_claims() { "volume" } else { "hostPath" };
             let reason = format!("the {data} is on the drained node, which stays cordoned");
+            report.pending_because.insert(name.clone(), reason);
+            report.tied_pods.insert(name);
+        } else if pending.contains(&name)
+            && spec.is_some_and(|it| RequiredNodeAffinity::of(it).names_hosts())
+        {
+            let reason = "it may only run on certain hosts, and no other of them fits".to_owned();
             report.pending_because.insert(name.clone(), reason);
             report.tied_pods.insert(name);
         } else if reaching.len() < all.len() {

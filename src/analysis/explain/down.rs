@@ -264,7 +264,8 @@ fn naming_stale_replicas(
 
 fn on_dead_node(question: &ExplainQuestion<'_>, pod: &PodInfo, node: &Str) -> SuggestedChange {
     let view = question.view;
-    let zone = view.nodes().find(node).and_then(|node| down_zone(view, node));
+    let key = question.topology.zone_key();
+    let zone = view.nodes().find(node).and_then(|node| down_zone(view, key, node));
     let zone = zone.map_or_else(String::new, |zone| format!(" (zone {zone} is down)"));
     let is_tied = is_tied(view, pod);
     let has_host_path = host_path::home(question, pod).is_some();
@@ -276,10 +277,7 @@ fn on_dead_node(question: &ExplainQuestion<'_>, pod: &PodInfo, node: &Str) -> Su
         return SuggestedChange::new(HEALTH, cause, vec![wait], 0);
     }
     let effect = match is_tied {
-        true => {
-            "its pods are removed. A new pod stays pending if no other node reaches its volume, \
-             until one does or you give up that volume"
-        }
+        true => "its pods are removed. A new pod stays pending until a node reaches its volume",
         false => "its pods are created again, and its volumes are detached at once",
     };
     let change = SuggestedChange::new(HEALTH, cause, vec![wait, give_up(node, effect)], 0);

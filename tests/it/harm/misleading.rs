@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{case, commands};
-use crate::clusters::ZONE;
+use crate::clusters::{HOST, ZONE};
 use crate::command::Dump;
 use crate::drains::site::{Disks, site};
 
@@ -42,6 +42,23 @@ fn a_node_is_not_advised_if_an_affinity_rules_out_each_new_one() {
     };
     in_zones(json!(["a", "b"])).omits("a node in another zone");
     in_zones(json!(["a", "b", "c"])).says("a node in another zone");
+}
+
+#[test]
+fn a_drain_advises_no_node_for_a_pod_that_names_its_hosts() {
+    let drain = |selector: Value| {
+        let dump = site("a1 b1", Disks::Network).deployment("web", "a1").dump;
+        dump.set("web-5d8f-x0", "spec.nodeSelector", selector).ask("what-if drain a1")
+    };
+    drain(json!({ZONE: "a"})).says("Add a node");
+    drain(json!({HOST: "a1"})).says("only run on certain hosts").omits("Add a node");
+}
+
+#[test]
+fn a_declared_site_that_is_down_is_named() {
+    let dump = site("a1 a2 b1 c1", Disks::Zonal).etcd("a1 b1 c1").dump;
+    let dump = dump.ready("a1", "Unknown").ready("a2", "Unknown").replace(ZONE, "example.com/site");
+    dump.ask("why shop/locks-0 --infrastructure tests/data/harm/sites.yaml").says("zone a is down");
 }
 
 #[test]
