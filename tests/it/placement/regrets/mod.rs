@@ -2,7 +2,8 @@
 //!
 //! Hand-written families miss what nobody has thought of. Here, each property of a cluster is drawn
 //! by itself, and Quorate has to keep up for each value of each. `QUORATE_REGRETS_PROGRAM` plays
-//! another build, and `--nocapture` shows the sums and the shrunk losses.
+//! another build, and `--nocapture` shows the sums. Shrinking the losses takes long, so only a
+//! failure, or a number of clusters in `QUORATE_REGRETS`, shows them.
 
 mod cluster;
 mod judge;
@@ -138,11 +139,14 @@ fn regrets(played: &[(Cluster, [i64; 3])]) -> Vec<String> {
 #[test]
 #[ignore = "needs many seeds"]
 fn no_value_of_a_property_has_a_regret() {
-    let usual = one_in(37).share(2_000) as u64;
-    let played = play(std::env::var("QUORATE_REGRETS").map_or(usual, |it| it.parse().unwrap()));
+    let count = std::env::var("QUORATE_REGRETS").ok().map(|it| it.parse().unwrap());
+    let played = play(count.unwrap_or(one_in(37).share(2_000) as u64));
     let [ours, stock] = [0, 1].map(|at| played.iter().map(|(_, bad)| bad[at]).sum::<i64>());
     assert!(ours < stock, "{ours} {stock}");
     let found = regrets(&played);
+    if found.is_empty() && count.is_none() {
+        return;
+    }
     played.into_par_iter().filter(|(cluster, _)| cluster.load() < 60).for_each(|(cluster, bad)| {
         if let Some(rival) = [1, 2].into_iter().find(|rival| bad[*rival] < bad[0]) {
             println!("{}", shrink(cluster, STRATEGIES[rival]));
