@@ -1,21 +1,13 @@
 //! The folder and the ports of a control plane.
 
 use std::fs::{self, File};
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::sync::Once;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::{process, thread};
 
+use super::free_port;
 use super::programs::target;
-
-/// Ports are below the range for outgoing connections (from 32768 on Linux, higher elsewhere). In
-/// that range, a client that tries to reach a stopped server can connect to itself, and the server
-/// could not restart.
-const FIRST_PORT: u32 = 20_000;
-const PORTS_PER_BLOCK: u32 = 4;
-/// A prime number, so that processes with similar ids start with different ports.
-const BLOCKS: u32 = 3001;
 
 /// The local ports of a control plane.
 #[derive(Clone, Copy, Debug)]
@@ -28,18 +20,7 @@ pub struct Ports {
 impl Ports {
     /// Finds ports that are not in use.
     pub fn pick() -> Self {
-        static PICKED: AtomicU32 = AtomicU32::new(0);
-        let first = process::id().wrapping_mul(37);
-        for _ in 0..BLOCKS {
-            let block = first.wrapping_add(PICKED.fetch_add(1, Ordering::Relaxed)) % BLOCKS;
-            let port = |i| u16::try_from(FIRST_PORT + block * PORTS_PER_BLOCK + i).unwrap();
-            let ports = Self { etcd: port(0), etcd_peer: port(1), apiserver: port(2) };
-            let all = [ports.etcd, ports.etcd_peer, ports.apiserver];
-            if all.iter().all(|&port| TcpListener::bind(("127.0.0.1", port)).is_ok()) {
-                return ports;
-            }
-        }
-        panic!("no free ports between {FIRST_PORT} and 32000");
+        Self { etcd: free_port(), etcd_peer: free_port(), apiserver: free_port() }
     }
 }
 
