@@ -15,7 +15,7 @@ use crate::model::Str;
 use crate::placement::{DownReason, FailureDomains, Gap, GroupStanding, Rating, Serves, Stops};
 use crate::plugins::absence::down_zone;
 use crate::snapshot::{Member, View};
-use crate::steps::{Command, Step, sentence};
+use crate::steps::{Command, Label, Step, sentence};
 
 /// The voters that are down, by reason.
 type DownVoters<'a> = BTreeMap<DownReason, Vec<&'a Member>>;
@@ -66,10 +66,16 @@ pub(super) fn finding(
     let primary_first = PrimaryFirst::of(replay, &group.key);
     if let Some(database) = &primary_first {
         steps = vec![database.advice()];
-        // A card for several databases says to bring their nodes back, so it names no replica's.
-        down.values_mut().for_each(|members| members.retain(|it| !database.has_replica(&it.pod)));
-        down.retain(|_, members| !members.is_empty());
     }
+    let must_wait = |member: &Member| match &primary_first {
+        Some(database) => database.has_replica(&member.pod),
+        None => StaleReplica::of(view, &member.pod).is_some(),
+    };
+    let needs_primary_first =
+        primary_first.is_some() || down.values().flatten().any(|member| must_wait(member));
+    // A card for several databases says to bring their nodes back, so it names no stale replica's.
+    down.values_mut().for_each(|members| members.retain(|member| !must_wait(member)));
+    down.retain(|_, members| !members.is_empty());
     let urgent = if group.gaps.contains(&Gap::NoPrimary) { repair_operator(group) } else { None };
 
     let name = words::name(view.snapshot(), &group.key);
@@ -92,7 +98,7 @@ pub(super) fn finding(
             || (is_short && group.established.is_none() && is_at_risk(placement)),
         ..Finding::about(group, severity, kind)
             .saying(&title, &facts.join(" "), &impact)
-            .in_short(Gist { needs_primary_first: primary_first.is_some(), ..gist })
+            .in_short(Gist { needs_primary_first, ..gist })
     })
 }
 
@@ -183,10 +189,13 @@ fn advice(view: &View<'_>, reason: DownReason, members: &[&Member]) -> Step {
     let first = &members[0].pod.key;
     let groups = view.snapshot().groups();
     match reason {
-        DownReason::NodeNotReady => Step::inspect(
-            format!("wait for {nodes} to return. For other options, run the command below"),
-            Command::quorate("why").operand(first),
-        ),
+        DownReason::NodeNotReady => {
+            let text =
+                format!("wait for {nodes} to return. For other options, run the command below");
+            let stale = members.iter().filter_map(|member| StaleReplica::of(view, &member.pod));
+            Step::inspect(text, Command::quorate("why").operand(first))
+                .adding(Label::Risk, stale.map(|replica| replica.risk))
+        }
         DownReason::NodeMissing => {
             Step::wait(format!("wait until Kubernetes replaces {pods}, or add {nodes} to the dump"))
         }

@@ -223,8 +223,8 @@ fn is_tied(view: &View<'_>, pod: &PodInfo) -> bool {
     located(view, pod).any(|volume| volume.nodes.iter().all(is_down))
 }
 
-/// Completes a change whose last step taints `node` as out-of-service. That also starts the other
-/// pods of the node elsewhere, among which can be replicas whose primary is down.
+/// Completes a change that brings `node` back, or taints it as out-of-service. That also starts the
+/// other pods of the node, among which can be replicas whose primary is down.
 fn naming_stale_replicas(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -238,7 +238,7 @@ fn naming_stale_replicas(
     let mut replicas = BTreeSet::new();
     for other in there.filter(|other| other.uid != pod.uid) {
         let Some(down) = PrimaryFirst::of_pod(&replay, other) else { continue };
-        if down.has_replica(other) && !is_tied(view, other) {
+        if down.has_replica(other) {
             replicas.insert(format!("{} before {}", other.key, down.primary()));
             if !down.has_member(pod) {
                 databases.insert(down.database);
@@ -249,10 +249,9 @@ fn naming_stale_replicas(
     if replicas.is_empty() {
         return change;
     }
-    let risk = format!("the taint can start {}. {STALE}, {LOSS}", all_of(replicas, usize::MAX));
-    let SuggestedChange { plugin, cause, mut steps, .. } = change;
-    let taint = steps.pop().map(|taint| taint.adding(Label::Risk, [risk]));
-    steps.extend(taint);
+    let risk = format!("this can start {}. {STALE}, {LOSS}", all_of(replicas, usize::MAX));
+    let SuggestedChange { plugin, cause, steps, .. } = change;
+    let steps = Vec::from_iter(steps.into_iter().map(|step| step.adding(Label::Risk, [&risk])));
     if databases.is_empty() {
         return SuggestedChange::new(&plugin, cause, steps, 0);
     }
@@ -273,15 +272,25 @@ fn on_dead_node(question: &ExplainQuestion<'_>, pod: &PodInfo, node: &Str) -> Su
     let cause = format!("node {node} is not ready{zone}{tie}");
 
     let wait = Step::wait(format!("wait, or bring node {node} back")).with([describe_node(node)]);
-    if has_host_path && !is_tied {
-        return SuggestedChange::new(HEALTH, cause, vec![wait], 0);
-    }
-    let effect = match is_tied {
-        true => "its pods are removed. A new pod stays pending until a node reaches its volume",
-        false => "its pods are created again, and its volumes are detached at once",
+    let shows_primary =
+        || PrimaryFirst::of_pod(&question.replay(), pod).is_some_and(|it| it.rests_on_pods);
+    let steps = if is_tied && shows_primary() {
+        let risk = format!(
+            "do not taint or delete node {node} before another node reaches the volume. No new pod \
+             could start, and only the label of this pod shows that it is the primary"
+        );
+        vec![wait.adding(Label::Risk, [risk])]
+    } else if is_tied {
+        let effect =
+            "its pods are removed. A new pod stays pending until a node reaches its volume";
+        vec![wait, give_up(node, effect)]
+    } else if has_host_path {
+        vec![wait]
+    } else {
+        let effect = "its pods are created again, and its volumes are detached at once";
+        vec![wait, give_up(node, effect)]
     };
-    let change = SuggestedChange::new(HEALTH, cause, vec![wait, give_up(node, effect)], 0);
-    naming_stale_replicas(question, pod, node, change)
+    naming_stale_replicas(question, pod, node, SuggestedChange::new(HEALTH, cause, steps, 0))
 }
 
 /// Returns the step that taints a failed node as out-of-service. The step is manual, because only a

@@ -36,6 +36,8 @@ pub(crate) struct PrimaryFirst {
     /// A sharded database has several. In others, all labels but one are out of date.
     primaries: Vec<DownPrimary>,
     is_sharded: bool,
+    /// Whether only pods show the roles. CloudNativePG also labels the claims.
+    pub(super) rests_on_pods: bool,
     /// Why the primary would get no new pod, as a clause.
     obstacle: Option<String>,
     manual: Option<Str>,
@@ -92,6 +94,7 @@ impl PrimaryFirst {
         Some(Self {
             database: key.database(),
             is_sharded: matches!(definition.rule, Rule::Copies { .. } | Rule::MastersMajority),
+            rests_on_pods: !is_cloudnative_pg(definition),
             obstacle: primary.obstacle(view, definition, &replicas),
             manual: manual(view, key, definition, &replica),
             primaries,

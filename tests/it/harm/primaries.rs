@@ -59,6 +59,24 @@ fn the_taint_of_the_primarys_node_names_the_replicas_that_it_starts() {
 }
 
 #[test]
+fn no_taint_erases_the_label_of_a_primary_that_cannot_start_elsewhere() {
+    let dump = site("a1 b1 c1", Disks::Local).zalando("a1 b1", "c1").deployment("web", "b1").dump;
+    let dump = dead(dump, &["a1", "b1"]);
+    dump.ask("why shop/wiki-0").says("bring node a1 back").omits(&taint("a1"));
+    dump.ask("why shop/web-5d8f-x0").says("first bring back the primary of shop/wiki").says(LOSS);
+}
+
+#[test]
+fn the_audit_warns_of_a_replica_once_the_primary_has_a_new_pod() {
+    let site = site("a1 b1 c1", Disks::Local).zalando("a1:pending b1", "c1");
+    let mut dump = dead(site.dump, &["a1", "b1"]);
+    let primary = dump.get("Pod", "wiki-0");
+    primary["metadata"]["labels"].as_object_mut().unwrap().remove("spilo-role");
+    primary["metadata"]["creationTimestamp"] = json!(crate::exit_codes::lives::ago(5));
+    dump.ask("audit").says("If it starts before wiki-0").says(LOSS);
+}
+
+#[test]
 fn a_pod_that_has_ended_or_is_gone_keeps_its_role() {
     let dump = || site("a1 b1 c1", Disks::Network).cloudnative_pg("a1 b1", "c1").dump;
     let failed = |pod| {
