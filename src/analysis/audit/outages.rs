@@ -71,8 +71,7 @@ pub(super) fn finding(
         Some(database) => database.has_replica(&member.pod),
         None => StaleReplica::of(view, &member.pod).is_some(),
     };
-    let needs_primary_first =
-        primary_first.is_some() || down.values().flatten().any(|member| must_wait(member));
+    let needs_primary_first = primary_first.is_some() || would_start_stale_replica(view, &down);
     // A card for several databases says to bring their nodes back, so it names no stale replica's.
     down.values_mut().for_each(|members| members.retain(|member| !must_wait(member)));
     down.retain(|_, members| !members.is_empty());
@@ -100,6 +99,13 @@ pub(super) fn finding(
             .saying(&title, &facts.join(" "), &impact)
             .in_short(Gist { needs_primary_first, ..gist })
     })
+}
+
+/// The return of a node starts all its pods, so also the stale replicas of other databases.
+fn would_start_stale_replica(view: &View<'_>, down: &DownVoters<'_>) -> bool {
+    let stuck = down.get(&DownReason::NodeNotReady).into_iter().flatten();
+    let mut restarted = stuck.flat_map(|member| view.pods_on(member.node));
+    restarted.any(|pod| StaleReplica::of(view, pod).is_some())
 }
 
 /// Findings share their cause if their members are down for the same reason.

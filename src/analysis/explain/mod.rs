@@ -7,6 +7,7 @@ mod delays;
 mod down;
 mod edit;
 mod exposure;
+mod failed_node;
 mod holds;
 mod host_path;
 mod located;

@@ -10,6 +10,9 @@ use crate::safety::Blocker;
 use crate::snapshot::PodInfo;
 use crate::steps::{Action, Command, Label, Step, connect, guard, summary, without_changes};
 
+/// The plugin name under which reports show the advice for a pod that is down.
+pub(super) const HEALTH: &str = "Health";
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct SuggestedChange {

@@ -67,6 +67,35 @@ fn no_taint_erases_the_label_of_a_primary_that_cannot_start_elsewhere() {
 }
 
 #[test]
+fn a_neighbour_of_such_a_primary_gets_the_taint_only_if_it_is_a_primary_that_can_move() {
+    let tied = || site("a1 b1 c1", Disks::Local).zalando("a1 b1", "c1");
+    let web = dead(tied().deployment("web", "a1").dump, &["a1", "b1"]);
+    web.ask("why shop/web-5d8f-x0").says("reaches the volume of shop/wiki-0").omits(&taint("a1"));
+
+    let both = dead(tied().cloudnative_pg("a1 b1", "c1").dump, &["a1", "b1"]);
+    both.ask("why shop/orders-1").omits(&taint("a1"));
+    let movable = both.with("PersistentVolume", |volume| {
+        if volume["spec"]["claimRef"]["name"] == "orders-1" {
+            volume["spec"].as_object_mut().unwrap().remove("nodeAffinity");
+        }
+    });
+    movable.ask("why shop/orders-1").says(&taint("a1")).says("also deletes shop/wiki-0");
+}
+
+#[test]
+fn the_advice_for_another_database_names_the_stale_replica_on_its_node() {
+    let site = site("a1 b1 c1 d1", Disks::Network).zalando("a1 b1", "c1").etcd("b1 c1 d1");
+    let mut dump = dead(site.dump, &["a1", "b1"]);
+    let primary = dump.get("Pod", "wiki-0");
+    primary["metadata"]["labels"].as_object_mut().unwrap().remove("spilo-role");
+    dump.ask("why shop/locks-0").says("can start shop/wiki-1").says(LOSS);
+    dump.ready("a1", "True").ready("wiki-0", "True").ask("why shop/locks-0").omits(LOSS);
+
+    let shared = "Wait, or bring their 4 nodes back, each primary before its replicas";
+    Dump::of("large/outage").ask("plan").says(shared);
+}
+
+#[test]
 fn the_audit_warns_of_a_replica_once_the_primary_has_a_new_pod() {
     let site = site("a1 b1 c1", Disks::Local).zalando("a1:pending b1", "c1");
     let mut dump = dead(site.dump, &["a1", "b1"]);
