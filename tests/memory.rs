@@ -153,7 +153,7 @@ fn bytes_per_pod(shape: fn(usize) -> Value) -> usize {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_placed_pod_stays_within_its_memory_budget() {
     let _turn = TURN.lock();
     let workers = bytes_per_pod(worker);
@@ -227,7 +227,7 @@ fn bytes_per_large_pod(part: &str, count: usize, is_pending: bool) -> usize {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_large_pod_stays_within_its_memory_budget_whatever_makes_it_large() {
     let _turn = TURN.lock();
     #[rustfmt::skip]

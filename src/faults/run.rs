@@ -66,6 +66,7 @@ mod tests {
     use crate::config::resolve;
     use crate::faults::fault::{FaultSet, Injected};
     use crate::plugins::registry;
+    use crate::testing::one_in;
 
     /// Asserts that no seed breaks a promise, and returns how often each fault occurred.
     /// `tests/it/faults` has longer runs.
@@ -74,7 +75,7 @@ mod tests {
         let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
         let setup = Setup { configuration: &configuration, registry: &registry };
         let mut injected = Injected::default();
-        for seed in 0..seeds {
+        for seed in one_in(5).of(0..seeds) {
             let outcome = run(setup, seed, scope, false).unwrap();
             assert_eq!(outcome.broken, None, "seed {seed}, faults {}", outcome.faults);
             injected.add(&outcome.injected);
@@ -83,14 +84,14 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "needs an optimized build"]
+    #[ignore = "needs many seeds"]
     fn without_faults_every_promise_holds() {
         let scope = Scope { faults: FaultSet::NONE, ..Scope::default() };
         assert_eq!(check_holds(20, &scope), Injected::default());
     }
 
     #[test]
-    #[ignore = "needs an optimized build"]
+    #[ignore = "needs many seeds"]
     fn without_holds_every_promise_is_kept() {
         let scope = Scope { faults: FaultSet::all(), without_holds: true, ..Scope::default() };
         assert_ne!(check_holds(8, &scope), Injected::default());

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "needs an optimized build"]
+    #[ignore = "needs more time"]
     fn each_node_gets_the_refusal_that_preparing_all_filters_again_would_give() {
         let registry = registry();
         let configuration = resolve(&SchedulerConfiguration::default(), &registry.catalog());

@@ -169,7 +169,7 @@ fn an_accept_file_keeps_its_whole_reasons() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_accept_file_keeps_accepting_its_obstacle() {
     let folder = "tests/compatibility/0d72ada3";
     let line = format!("what-if upgrade {folder}/obstacle.json --fail-on blocked -o json");
@@ -212,7 +212,7 @@ fn a_dump_gets_the_same_verdict() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn preset_files_are_read_and_find_their_databases() {
     for release in releases("inputs.tar.gz") {
         let expected = if release == OLDEST { 7 } else { 8 };
@@ -244,7 +244,7 @@ fn configurations_open() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn timelines_play() {
     for release in releases("inputs.tar.gz") {
         let file = format!("tests/compatibility/{release}/dump.json");

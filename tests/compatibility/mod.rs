@@ -91,7 +91,7 @@ fn all_commands_and_flags_exist() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn all_json_fields_exist() {
     let mut promised: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for release in releases("fields.yaml") {

@@ -369,7 +369,7 @@ fn a_manifest_without_names_is_rejected() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn our_own_samples_are_decoded_as_k8s_openapi_does() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let counts = compare_folder(&root.join("tests/data/reports"));

@@ -368,7 +368,7 @@ fn a_core_benchmark_always_makes_the_same_decisions() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_core_benchmark_binds_all_members_even_in_a_full_cluster() {
     for shape in ["--shape=member", "--shape=local", "--shape=returning"] {
         let size = ["--nodes=60", "--pods=31", "--placed=90", "--full"];
@@ -381,7 +381,7 @@ fn a_core_benchmark_binds_all_members_even_in_a_full_cluster() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn recorded_decisions_of_kube_scheduler_are_the_same() {
     let answer = run("conformance tests/conformance --output json", &[]);
     let report = answer.json();

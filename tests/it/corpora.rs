@@ -37,7 +37,7 @@ const PIECES: [&str; 14] = [
 ];
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn no_input_of_the_corpora_breaks_a_fuzz_target() {
     let mut broken = Vec::new();
     for (name, entry) in entries::ENTRIES {

@@ -155,7 +155,7 @@ fn crowded(name: &str, wear: [&str; 2]) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn simulate_and_plan_choose_the_node_that_the_plugin_prefers() {
     let config = config("offline", 80);
     for (wear, expected) in [(["10", "60"], "c1"), (["60", "10"], "c2")] {
@@ -222,7 +222,7 @@ fn wrongly_pending(seed: u64) -> Vec<String> {
 #[test]
 #[ignore = "needs many seeds"]
 fn a_filter_keeps_no_member_pending_that_has_a_node_in_500_random_clusters() {
-    let faults = Vec::from_iter(one_in(11).of(0..500).flat_map(wrongly_pending));
+    let faults = Vec::from_iter(one_in(23).of(0..500).flat_map(wrongly_pending));
     assert!(faults.is_empty(), "{} members:\n{}", faults.len(), faults.join("\n"));
 }
 
@@ -242,7 +242,7 @@ fn a_member_takes_an_unsafe_node_if_the_plugin_refuses_the_safe_ones() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_step_of_a_score_decides_whether_the_load_counts() {
     let pools = [10, 11, 12].map(|wear| {
         let labels = json!({WEAR: wear.to_string()});

@@ -42,7 +42,7 @@ fn printed(line: &str) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_answer_fits_one_screen() {
     for (line, lines_max) in [("simulate --seed 0", 45), ("plan", 45), ("fix billing/ledger", 35)] {
         let text = printed(&format!("{line} --demo"));
@@ -76,7 +76,7 @@ fn the_simulation_shows_the_databases_of_the_audit_twice_and_counts_the_marks() 
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_last_command_shows_the_scores_that_have_decided() {
     let text = printed("simulate --demo");
     let command = text.lines().last().unwrap().trim().strip_prefix("quorate ").unwrap();

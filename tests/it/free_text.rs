@@ -140,7 +140,7 @@ fn no_error_of_the_decoder_has_a_value_or_a_type_of_rust() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn well_formed_objects_keep_their_secrets() {
     let dump = saved_list(&objects());
     for line in REPORTS.iter().chain(&QUESTIONS) {
@@ -149,7 +149,7 @@ fn well_formed_objects_keep_their_secrets() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_repository_keeps_its_secrets() {
     let kustomization = format!(
         "resources:\n- all.yaml\n- https://me:{SECRET}@example.com/a?ref=v1&token={SECRET}\n\
@@ -177,7 +177,7 @@ fn a_repository_keeps_its_secrets() {
 
 /// In a folder, a broken object does not end the command, so its cause reaches all reports.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn malformed_objects_of_a_folder_keep_their_secrets() {
     let mut files = vec![("good.yaml".to_owned(), manifests().iter().join("\n---\n"))];
     let ends_command =
@@ -194,7 +194,7 @@ fn malformed_objects_of_a_folder_keep_their_secrets() {
 
 /// The decoder takes any type in the fields that it drops, and in custom resources.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn malformed_objects_that_are_accepted_keep_their_secrets() {
     let mut all = objects();
     all.retain(|it| it["kind"] != "DumpInfo");
@@ -207,7 +207,7 @@ fn malformed_objects_that_are_accepted_keep_their_secrets() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn text_that_does_not_parse_is_not_quoted() {
     let mut texts = Vec::from_iter(BAD_YAML.map(|lines| {
         format!("apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {{name: a}}\ndata:\n{lines}\n")
@@ -224,7 +224,7 @@ fn text_that_does_not_parse_is_not_quoted() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_file_in_the_wrong_place_is_not_quoted() {
     let texts = [
         format!("apiVersion: v1\nkind: ConfigMap\ndata: {{a: {SECRET}}}\n"),

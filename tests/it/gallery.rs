@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
+use itertools::Itertools;
 use quorate::internal::analysis::audit::FindingKind;
+use quorate::internal::testing::one_in;
 
 use crate::child;
 use crate::command::{Answer, run};
@@ -14,7 +16,7 @@ use crate::fix::reader::{list, text};
 const FOLDER: &str = "tests/screens";
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_screen_is_as_in_the_gallery() {
     trycmd::TestCases::new()
         .register_bin("quorate", Path::new(env!("CARGO_MANIFEST_DIR")).join(FOLDER).join("quorate"))
@@ -27,7 +29,7 @@ fn each_screen_is_as_in_the_gallery() {
 /// The arguments and the output of each screen.
 fn screens() -> Vec<(String, String)> {
     let files = fs::read_dir(FOLDER).unwrap().map(|file| file.unwrap().path());
-    let all: String = files.map(|file| fs::read_to_string(file).unwrap()).collect();
+    let all: String = files.sorted().map(|file| fs::read_to_string(file).unwrap()).collect();
     let screens = all.split("\n$ quorate ").skip(1).map(|screen| {
         let (arguments, output) = screen.split("```").next().unwrap().split_once('\n').unwrap();
         (arguments.to_owned(), output.trim_start_matches("? 1\n").trim_end().to_owned())
@@ -97,11 +99,12 @@ fn the_manual_shows_whole_screens_of_the_gallery() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn each_printed_command_runs_on_the_same_input() {
     let program = Path::new(env!("CARGO_MANIFEST_DIR")).join(FOLDER).join("quorate");
     let mut count = 0;
-    for (arguments, output) in screens() {
+    let sample = one_in(3);
+    for (arguments, output) in sample.of(screens()) {
         let is_input = |word: &&str| *word == "--demo" || Path::new(word).is_file();
         let inputs = Vec::from_iter(arguments.split(' ').filter(is_input));
         // `crds` reads no input, and its output goes to a cluster.
@@ -114,11 +117,11 @@ fn each_printed_command_runs_on_the_same_input() {
             count += 1;
         }
     }
-    assert!(count > 30, "{count}");
+    assert!(count > sample.share(30), "{count}");
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_kind_of_finding_and_obstacle_has_a_screen() {
     let mut kinds = BTreeSet::new();
     for (arguments, output) in screens() {

@@ -25,7 +25,7 @@ impl Drop for Daemon {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_full_pipe_neither_stops_the_daemon_nor_its_end() {
     let server = format!("http://127.0.0.1:{}", free_port());
     let config = json!({"current-context": "c",

@@ -39,7 +39,7 @@ fn the_package_has_all_embedded_files_and_no_tests() {
 
 /// Otherwise, `cargo test` after `cargo run` compiles the library and all its users again.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_tests_switch_on_no_feature_of_a_library_of_the_program() {
     let libraries = |edges: &str| -> BTreeSet<String> {
         let lines = cargo(&["tree", "--edges", edges, "--prefix=none", "--format={p} {f}"]);

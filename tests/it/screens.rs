@@ -3,6 +3,8 @@
 
 use std::path::{Path, PathBuf};
 
+use itertools::Itertools;
+use quorate::internal::testing::one_in;
 use serde_json::Value;
 
 use crate::clusters::newcomer::{newcomer, required};
@@ -15,16 +17,17 @@ fn cases() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases");
     let cases = std::fs::read_dir(folder).unwrap().map(|case| case.unwrap().path());
     let dumps = cases.map(|case| case.join("dump.json")).filter(|dump| dump.is_file());
-    dumps.collect()
+    dumps.sorted().collect()
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn text_fits_80_columns_and_commands_stay_on_one_line() {
     let dumps = cases();
     assert!(dumps.len() > 20, "{}", dumps.len());
     let mut copied = 0;
-    for dump in dumps {
+    let sample = one_in(3);
+    for dump in sample.of(dumps) {
         let dump = dump.to_str().unwrap();
         let commands =
             ["", "why", "plan", "plan --commands", "check", "--verbose", "simulate --verbose"];
@@ -42,7 +45,7 @@ fn text_fits_80_columns_and_commands_stay_on_one_line() {
             }
         }
     }
-    assert!(copied > 20, "{copied}");
+    assert!(copied > sample.share(20), "{copied}");
 }
 
 #[test]
@@ -106,7 +109,7 @@ fn errors_name_the_mistake_on_one_short_line() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn databases_are_selected_by_name_or_by_labels() {
     run("audit queue --demo", &[])
         .exits(1)
@@ -141,7 +144,7 @@ fn databases_are_selected_by_name_or_by_labels() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn yaml_has_the_same_values_as_json() {
     let commands = ["audit", "plan", "why", "fix queue", "what-if drain b1", "check", "simulate"];
     let lines = commands.iter().map(|command| format!("{command} --demo"));

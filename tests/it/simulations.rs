@@ -47,7 +47,7 @@ const DECISIONS: [(&str, &str); 7] = [
 ];
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn decisions_do_not_change_unnoticed() {
     let hashes = DECISIONS.map(|(name, _)| simulate(name, &[])["decisionsHash"].clone());
     assert_eq!(hashes, DECISIONS.map(|(_, hash)| Value::from(hash)));
@@ -112,7 +112,7 @@ fn in_two_zones_members_are_still_spread_over_hosts_and_racks() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn none_of_three_uneven_zones_would_stop_a_database() {
     let report = simulate("three-zones-skewed", &["--compare", "parity,random"]);
     let rows = report["compare"].as_array().unwrap();
@@ -151,7 +151,7 @@ fn members_return_to_the_zones_of_their_disks() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn many_shards_share_few_pairs_of_hosts_and_their_primaries_are_spread() {
     let report = simulate("vitess-750", &["--compare", "random"]);
     assert_eq!((&report["placed"], &report["pending"]), (&2250.into(), &0.into()));
@@ -166,7 +166,7 @@ fn many_shards_share_few_pairs_of_hosts_and_their_primaries_are_spread() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_search_that_is_too_large_is_rejected_in_one_line() {
     refused("simulate simulations/vitess-750 --compare exact", &[])
         .says("exact: 2250 pods on 200 nodes are too many to search");

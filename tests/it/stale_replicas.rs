@@ -19,7 +19,7 @@ fn starts(dump: &Dump) -> bool {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_drained_replica_starts_at_once_unless_a_majority_elects_or_it_is_empty() {
     let cases = [
         ("cloudnative-pg-of-two", true),
@@ -39,7 +39,7 @@ fn a_drained_replica_starts_at_once_unless_a_majority_elects_or_it_is_empty() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_simulation_reports_a_stored_wait_only_if_the_member_goes_on_waiting() {
     for (name, expected) in [("cloudnative-pg-of-two", true), ("control-etcd", false)] {
         let mut dump = case(name);
@@ -52,7 +52,7 @@ fn a_simulation_reports_a_stored_wait_only_if_the_member_goes_on_waiting() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_switch_in_the_custom_resource_decides_who_can_take_over() {
     let check = |labels: Value, [version, kind]: [&str; 2], specs: [Value; 2]| {
         for (spec, expected) in specs.into_iter().zip([true, false]) {
@@ -94,7 +94,7 @@ fn a_switch_in_the_custom_resource_decides_who_can_take_over() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_audit_leads_to_the_plan_whatever_becomes_of_the_drained_host() {
     let mut dump = case("cloudnative-pg-of-two");
     let status = dump.get("Pod", "db-1")["status"].clone();

@@ -27,7 +27,7 @@ fn sweep(more: &[&str]) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_run_of_a_sweep_is_the_simulation_with_its_seed() {
     let report: Value = serde_json::from_str(&sweep(&["-o", "json"])).unwrap();
     let runs = report["runs"].as_array().unwrap();
@@ -43,7 +43,7 @@ fn a_run_of_a_sweep_is_the_simulation_with_its_seed() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn shards_that_are_missing_cut_or_of_another_input_are_errors() {
     let [first, second] = ["--shard=0/2", "--shard=1/2"].map(|shard| sweep(&[shard]));
     assert!(merge_error("missing", &first).contains("1 of 2 shards missing"));

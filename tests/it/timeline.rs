@@ -226,7 +226,7 @@ fn small_catalog(name: &str) -> Day {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn all_strategies_get_the_same_events_and_a_seed_repeats_them() {
     let day = small_catalog("seeds");
     let all = json(&[&day.folder]);
@@ -260,7 +260,7 @@ fn all_strategies_get_the_same_events_and_a_seed_repeats_them() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_timeline_is_played_on_the_databases_of_a_dump() {
     let day = small_catalog("dump");
     let arguments = ["--snapshot", "simulations/demo", "--timeline", &day.folder];
@@ -292,7 +292,7 @@ fn the_text_and_the_page_show_the_figures_and_keep_names_as_text() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn bad_input_is_refused_in_one_line() {
     let check = |arguments: &[&str], expected: &str| {
         let error = refused("simulate", arguments).stderr;

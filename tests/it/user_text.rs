@@ -45,13 +45,13 @@ fn check(name: &str, dump: &str) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn control_characters_in_free_text_are_escaped() {
     check("escapes.json", ESCAPES);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn control_characters_in_names_are_escaped() {
     for name in ["ledger", "ledger-1", "shop", "a2", "a", "b", "StatefulSet"] {
         let dump = ESCAPES.replace(&format!("\"{name}\""), &format!("\"{name}{CONTROLS}\""));

@@ -70,7 +70,7 @@ fn check(home: &Path, step: &Step) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_commands_for_the_demo_print_what_the_page_shows() {
     let home = home("demo");
     let steps: Vec<Step> = steps().into_iter().filter(|step| !step.needs_cluster()).collect();
@@ -84,7 +84,7 @@ fn the_commands_for_the_demo_print_what_the_page_shows() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_simulator_prints_what_its_page_and_the_readme_show() {
     let manual = include_str!("../../docs/simulate.md");
     assert!(manual.contains(include_str!("../../simulations/small.yaml")));

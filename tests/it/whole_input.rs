@@ -43,7 +43,7 @@ fn the_size_of_a_file_does_not_decide_its_kind() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_object_of_quorate_in_a_named_file_is_used_or_an_error() {
     let own = |kind: &str| format!("apiVersion: {VERSION}\nkind: {kind}\n");
     for (object, expected) in [

@@ -19,7 +19,7 @@ fn recorded(topic: &str) -> impl Iterator<Item = Value> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_small_functions_answer_as_kube_scheduler_did() {
     for topic in TOPICS {
         let mut compared = 0;

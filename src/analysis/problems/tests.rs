@@ -180,7 +180,7 @@ fn within_a_kind_namespaces_take_turns() {
 
 /// The alerts do not read the findings of the audit, so nothing else keeps them alike.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_series_agree_with_the_audit_in_all_dumps() {
     let folders = std::fs::read_dir("tests/data").unwrap().map(|entry| entry.unwrap().path());
     let files = folders.filter_map(|folder| std::fs::read_dir(folder).ok()).flatten();

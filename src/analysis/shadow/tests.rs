@@ -183,7 +183,7 @@ fn members_are_compared_as_if_they_had_no_volume_yet() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_shadow_counts_the_databases_that_the_commands_name() {
     for seed in 0..20 {
         let placement = placements::Placement::draw(seed);

@@ -403,7 +403,7 @@ fn an_object_can_be_defined_only_once() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn deeply_nested_and_expanding_texts_are_rejected() {
     let deep = "[".repeat(200_000);
     assert_contains(&error(&deep, Format::Json), &["line 1"]);
@@ -432,7 +432,7 @@ fn deeply_nested_and_expanding_texts_are_rejected() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn long_lists_are_accepted() {
     let items: String = (0..30_000)
         .map(|index| format!("- metadata: {{name: pod-{index}, labels: {{app: a}}}}\n"))
@@ -701,7 +701,7 @@ fn document(kind: &str, object: &impl Serialize) -> serde_json::Value {
 
 proptest! {
     #[test]
-    #[ignore = "needs an optimized build"]
+    #[ignore = "needs more time"]
     fn what_is_written_is_read_again(pod in any_pod(), node in any_node()) {
         let pod_document = document("Pod", &pod);
         let node_document = document("Node", &node);
@@ -724,7 +724,7 @@ proptest! {
     }
 
     #[test]
-    #[ignore = "needs an optimized build"]
+    #[ignore = "needs more time"]
     fn no_damaged_document_makes_it_panic(
         pod in any_pod(),
         at in any::<proptest::sample::Index>(),

@@ -322,13 +322,13 @@ fn violations(seeds: u64, speeds: Range<f64>) -> u64 {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn two_candidates_never_write_at_the_same_time() {
     assert_eq!(violations(SEEDS, TOLERATED), 0);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn clocks_with_too_different_speeds_break_the_election() {
     assert!(violations(SEEDS, 0.5..2.0) > 0, "the check finds nothing");
 }

@@ -138,7 +138,7 @@ fn long_dump(priority: serde_json::Value) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_large_dump_gives_the_same_objects_as_a_small_one() {
     let folder = Folder::new("long");
     let text = long_dump(json!(0));

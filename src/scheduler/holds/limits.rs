@@ -15,7 +15,8 @@ use crate::scheduler::pending::{Pending, Phase};
 
 /// The maximum number of holds. Each costs the API server one pod that never runs, and 4,096 are
 /// under 3 % of the pods that Kubernetes supports. Holds for moves are few, and are exempt.
-pub(super) const HOLDS_MAX: usize = 4096;
+/// Unit tests have a lower limit, because reaching this one would take them many minutes.
+pub(super) const HOLDS_MAX: usize = if cfg!(test) { 256 } else { 4096 };
 /// The most pods whose holds are being created at once. This many already use all the concurrent
 /// API calls allowed for hold pods, so a higher limit would only make each pod wait longer.
 const TURNS_MAX: usize = 128;

@@ -172,7 +172,7 @@ fn a_restarting_member_keeps_its_place_while_its_node_is_refused() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_keeps_the_room_at_its_new_volume_for_a_while_if_the_node_is_refused() {
     for (minutes, expected) in [(14, "a1"), (16, "")] {
         let mut site = extend(Site::with_one_node("3"), &[Value::Null]);

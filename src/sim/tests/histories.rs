@@ -57,7 +57,7 @@ struct Claim {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn no_member_is_pending_for_longer_than_the_rule_allows() {
     let count = std::env::var("QUORATE_HISTORIES").map_or(30, |text| text.parse().unwrap());
     let registry = registry();

@@ -103,7 +103,7 @@ fn a_new_member_awaits_the_only_other_host_while_it_is_starting() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_long_wait_counts_from_the_oldest_node_that_was_open_to_the_pods() {
     let check = |case: &str, before: fn(&mut Site), expected: u32| {
         let mut site = pending(with_disk, 20);
@@ -120,7 +120,7 @@ fn the_long_wait_counts_from_the_oldest_node_that_was_open_to_the_pods() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn nodes_that_replace_each_other_do_not_prolong_the_wait() {
     let mut site = pending(with_disk, 20);
     site.show_node("a2", site.ago(10), &[NOT_READY]);

@@ -77,7 +77,7 @@ fn a_new_member_waits_briefly_for_a_cordoned_host_if_it_can_share_one_for_now() 
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_long_wait_stays_for_a_drained_member_an_unsafe_place_and_a_disk_that_may_be_local() {
     let check = |case: &str, database| assert_eq!(minutes_waited(database), 13, "{case}");
     check("drained", Database { age: 10, has_data: true, ..PROMETHEUS });

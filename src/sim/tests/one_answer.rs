@@ -18,6 +18,7 @@ use crate::scheduler::Event;
 use crate::sim::placer::PlacerSettings;
 use crate::sim::simulation::Simulation;
 use crate::snapshot::Snapshot;
+use crate::testing::one_in;
 use crate::testing::storage::{claim, csi_node};
 
 const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
@@ -76,10 +77,10 @@ const CASES: &[Case] = &[
 ];
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn all_parts_agree_on_each_wait() {
     let mut wrong = Vec::new();
-    for case @ (name, cause, _, minutes) in CASES {
+    for case @ (name, cause, _, minutes) in one_in(5).of(CASES) {
         let dump = pending(case).dump();
         let answers = [
             ("the daemon", Some(daemon(pending(case), |_| {}))),

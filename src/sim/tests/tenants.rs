@@ -120,7 +120,7 @@ fn leak(site: &Site) -> Option<String> {
 
 /// kube-scheduler would start all members, because each pod of the tenant has a lower priority.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_a_database_that_the_administrator_protects_is_in_the_way() {
     let mut faults = Vec::new();
     let mut blocked = 0;

@@ -247,7 +247,7 @@ fn servers() -> Snapshot {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn primaries_and_shared_hosts_are_those_of_a_recount_whoever_comes_and_goes() {
     let mut chance = ChaCha8Rng::seed_from_u64(3);
     let mut snapshot = servers();
@@ -279,7 +279,7 @@ fn primaries_and_shared_hosts_are_those_of_a_recount_whoever_comes_and_goes() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn thousands_of_members_of_one_group_are_taken_in_quickly() {
     let time = |groups: usize| {
         let mut snapshot = servers();

@@ -123,7 +123,7 @@ fn recount(snapshot: &Snapshot, attached: &BTreeMap<u8, u8>) -> (Vec<usize>, Vec
 
 proptest! {
     #[test]
-    #[ignore = "needs an optimized build"]
+    #[ignore = "needs more time"]
     fn counters_equal_a_recount(steps in proptest::collection::vec(step(), 1..60)) {
         let mut snapshot = Snapshot::default();
         let mut attached = BTreeMap::new();

@@ -33,7 +33,7 @@ fn a_database_without_pods_is_down_if_a_claim_has_data() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_volume_that_a_job_still_fills_has_no_data() {
     let dump = Dump::of("reports/cnpg-no-pod").without(&["pg-1"]).set("pg", "status", json!({}));
     assert_eq!(state(&dump, "pg", "instances"), json!([null, 2]));
@@ -68,7 +68,7 @@ fn the_pools_that_a_deleted_kafka_leaves_behind_are_no_outage() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_deployment_gives_the_size_also_during_a_rollout() {
     let monitors = |dump: &Dump| state(dump, "db", "mon");
     let ceph = Dump::of("evidence/ceph-zone-pool");
@@ -107,7 +107,7 @@ fn a_dump_without_stateful_sets_gets_a_warning() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_database_without_pods_is_selected_and_accepted_like_any_other() {
     let dump = Dump::of("reports/cnpg-no-pod");
     for (selector, code) in

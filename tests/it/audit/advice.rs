@@ -91,19 +91,19 @@ fn check(name: &str) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_advice_for_postgresql_leaves_each_member_a_node() {
     check("postgres-pair");
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_advice_for_a_stateful_set_leaves_each_member_a_node() {
     check("etcd");
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_advice_for_all_manifests_leaves_each_member_a_node() {
     cases().as_object().unwrap().keys().for_each(|name| check(name));
 }

@@ -31,7 +31,7 @@ fn the_printed_policy_selects_no_zone_and_keeps_a_dependency_that_was_not_found(
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn printed_policies_keep_the_check_marks() {
     for name in ["advice/vault", "cases/21-eck-pdb/dump"] {
         check_policies(name, &Dump::of(name));

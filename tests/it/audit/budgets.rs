@@ -9,7 +9,7 @@ use crate::clusters::{HOST, node, set, workloads};
 use crate::command::{Dump, check_json, run};
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_large_audit_says_how_many_drains_it_has_not_checked() {
     let objects = (0..=400).flat_map(|number| {
         let name = format!("n{number}");
@@ -122,7 +122,7 @@ fn a_spread_constraint_that_blocks_drains_is_named() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn longhorn_keeps_its_budget_on_a_node_with_the_last_copy_of_a_volume() {
     let dump = Dump::of("reports/longhorn-strict-local");
     assert_eq!(blocked_nodes(&dump, "audit"), json!(["n1", "n2", "n3"]));

@@ -14,7 +14,7 @@ fn with_cluster(dump: Dump, path: &str, value: Value) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_cluster_whose_first_volume_is_being_filled_is_not_known() {
     let dump = orders().without(&["orders-2", "orders-3", "pv-orders-2", "pv-orders-3"]);
     let lost = dump.with("Pod", |pod| {
@@ -37,7 +37,7 @@ fn a_cluster_whose_first_volume_is_being_filled_is_not_known() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_its_operator_is_to_create_a_budget() {
     let dump = orders().without(&["PodDisruptionBudget"]);
     check_json(&dump.finding("noBudget"), &["let the operator"], &["maxUnavailable"]);
@@ -46,7 +46,7 @@ fn only_its_operator_is_to_create_a_budget() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_a_fenced_primary_prevents_a_failover() {
     let fenced = |pod: &str| {
         let mut dump = orders();

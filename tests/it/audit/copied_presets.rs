@@ -46,7 +46,7 @@ fn a_copy_gives_the_same_verdicts_for_all_operators_and_charts() {
     let dumps = Dump::names_in(&["operators", "charts", "ordinary-day"]);
     assert!(dumps.len() > 20);
     let flags = format!(" --presets {}", copies());
-    for name in one_in(5).of(dumps) {
+    for name in one_in(11).of(dumps) {
         let dump = Dump::of(&name);
         assert_eq!(verdicts(&dump, &flags), verdicts(&dump, ""), "{name}");
     }

@@ -161,7 +161,7 @@ fn copies_are_counted_by_what_the_database_keeps_them_apart_by() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_objects_of_an_operator_beat_its_defaults() {
     let report = Dump::of("ordinary-day/kafka-offsets-one").json("audit");
     check_json(&of_groups(&report, "unknown"), &["offsets.topic"], &[]);

@@ -65,7 +65,7 @@ fn a_database_without_a_working_primary_has_no_check_mark() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_failover_waits_for_an_operator_that_is_lost_with_the_primary() {
     let mut dump = Dump::of("outages/operator-beside-primary");
     dump.ask("what-if lose node=n1").says("the failover waits for the operator");

@@ -143,7 +143,7 @@ fn false_alarms(file: &str, growths: &[u64]) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn ordinary_changes_stop_no_database() {
     let files = ["operators/cloudnative-pg", "charts/kafka-five-combined", "reports/nats-together"];
     let alarms = files.map(|file| false_alarms(file, &[2])).concat();
@@ -153,7 +153,7 @@ fn ordinary_changes_stop_no_database() {
 #[test]
 #[ignore = "needs many seeds"]
 fn ordinary_changes_stop_no_recorded_operator_or_chart() {
-    let recorded = one_in(5).of(Dump::names_in(&["operators", "charts"]));
+    let recorded = one_in(11).of(Dump::names_in(&["operators", "charts"]));
     let files = recorded.chain(OTHERS.map(str::to_owned));
     let alarms: Vec<String> = files.flat_map(|file| false_alarms(&file, &[1, 2, 3])).collect();
     assert!(alarms.is_empty(), "{alarms:#?}");

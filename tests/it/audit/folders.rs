@@ -42,7 +42,7 @@ fn stateful_set(name: &str, image: &str, replicas: &str) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_databases_count() {
     let answer =
         run("audit --example-zones --manifests", &["tests/data/ordinary-day/flux-folder.yaml"]);
@@ -68,7 +68,7 @@ fn only_databases_count() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_flaw_in_another_file_is_a_warning_that_names_it() {
     run("audit --example-zones --manifests", &["tests/data/ordinary-day/repeated-key.yaml"])
         .exits(0)
@@ -88,7 +88,7 @@ fn a_flaw_in_another_file_is_a_warning_that_names_it() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_broken_workload_is_not_judged_in_a_folder_and_an_error_in_a_named_file() {
     let other = DATABASE.replace("name: pg", "name: other");
     let databases = [
@@ -118,7 +118,7 @@ fn a_broken_workload_is_not_judged_in_a_folder_and_an_error_in_a_named_file() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn manifests_need_no_flag_in_any_command() {
     let pooler = "apiVersion: postgresql.cnpg.io/v1\nkind: Pooler\nmetadata: {name: rw}\n\
                   spec: {instances: 2, cluster: {name: pg}}\n";
@@ -163,7 +163,7 @@ fn manifests_from_a_pipe_need_no_flag_and_contact_no_cluster() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn stray_objects_of_a_cluster_make_no_dump_of_a_repository() {
     let node = "apiVersion: v1\nkind: Node\nmetadata: {name: n1, labels: {disk: ssd}}\n";
     let pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: debug}\nspec: {nodeName: n1}\n";
@@ -228,7 +228,7 @@ fn manifests_are_read_as_editors_save_them() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_variable_in_the_address_of_a_backup_changes_no_verdict() {
     let harmless = [
         "externalClusters: [{name: old, barmanObjectStore: {endpointURL: 'https://s3.${DOMAIN}'}}]",
@@ -273,7 +273,7 @@ fn a_template_of_a_database_is_not_judged() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_policy_that_cannot_be_read_fails_each_gate() {
     check(&[("policy.yaml", POLICY)], 0, &["✓"], &[]);
     let mistakes = [

@@ -170,7 +170,7 @@ fn the_patch_that_adopts_quorate_keeps_the_tolerations_of_a_kafka() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_advice_for_all_manifests_ends() {
     let mut cases = manifests();
     let mut neo4j = written(&Dump::case("neo4j-two-in-zone"), &["StatefulSet"]);
@@ -195,7 +195,7 @@ fn rules_for_zones_and_for_hosts_together_leave_no_member_pending() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_advice_for_the_budgets_and_the_replicas_of_a_dump_ends() {
     let dumps = [
         ("upgrades/operator-budget", &["Cluster"][..]),

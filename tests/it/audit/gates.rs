@@ -55,7 +55,7 @@ fn a_cluster_with_one_host_is_not_shown_as_safe_and_fails_no_job() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn fail_on_selects_what_fails_a_job() {
     assert_eq!(failing(&spread()), [""; 0]);
     for (name, expected) in [
@@ -74,7 +74,7 @@ fn fail_on_selects_what_fails_a_job() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_crash_does_not_hide_a_bad_placement_or_a_missing_member() {
     let crowded = Dump::of("day-two/only-healthy-member");
     assert_eq!(failing(&crowded), ["risk", "placement", "down"]);
@@ -84,7 +84,7 @@ fn a_crash_does_not_hide_a_bad_placement_or_a_missing_member() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_database_that_can_lose_nothing_fails_a_job_on_request() {
     let single = "tests/data/cases/03-cnpg-single/dump.json";
     for dump in ["@fixed-primary.json", single] {

@@ -20,7 +20,7 @@ fn check(dump: &Dump, serves: Option<bool>) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_database_that_grows_is_not_known() {
     let dump = Dump::of("reports/growth-elasticsearch");
     dump.ask("audit").exits(0).says("2 members have no data yet").says("! db/search/data");

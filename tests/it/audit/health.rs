@@ -51,7 +51,7 @@ fn a_broker_that_is_missing_counts_as_lost() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_map_and_what_if_are_right_about_each_case() {
     for case in CASES.lines() {
         let fields: Vec<&str> = case.split(" | ").collect();

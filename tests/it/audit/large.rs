@@ -3,7 +3,7 @@
 use crate::simulator::{answer, check, experiment};
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_audit_leaves_the_many_moves_of_a_large_database_to_the_plan() {
     check("--snapshot siblings-300.json.gz", 1, &["185 51 64", "plan shop/etcd"]);
     // 59 members are in one zone, and the database can lose 49.

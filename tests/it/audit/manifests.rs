@@ -182,7 +182,7 @@ fn the_name_of_the_scheduler_alone_guarantees_nothing() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn thousands_of_replicas_take_seconds() {
     // Without optimization, it takes 12 seconds of CPU time. Work for each pair would take minutes.
     let line =

@@ -33,7 +33,7 @@ fn a_drain_is_not_called_blocked_if_other_files_add_pods() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_database_that_an_overlay_changes_has_no_check_mark() {
     let single = DATABASE.replace('3', "1");
     let inline = |path: &str| {
@@ -76,7 +76,7 @@ fn overlay(kustomization: &str, more: &str) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_patch_makes_a_verdict_unknown_unless_its_fields_are_harmless() {
     let gate = "--example-zones --fail-on not-guaranteed --manifests";
     run(gate, &["tests/data/predictions/overlay"]).exits(1).omits("✓");

@@ -36,7 +36,7 @@ fn dumped(dump: &Dump) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn ill_health_takes_the_check_mark_and_fails_only_the_gate_for_unknowns() {
     let check = |dump: Dump, is_ill: bool| {
         let dump = dumped(&dump);
@@ -54,7 +54,7 @@ fn ill_health_takes_the_check_mark_and_fails_only_the_gate_for_unknowns() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn ill_health_is_a_doubt_that_fails_no_gate_of_a_drain_or_an_upgrade() {
     for health in ["green", "yellow", "red"] {
         let is_ill = health != "green";
@@ -116,7 +116,7 @@ pub fn pool(name: &str, roles: &str, zones: &str) -> Set {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_roles_of_opensearch_decide_which_pods_hold_shards() {
     let check = |pools: &[Set], data: u32, zones: &str| {
         let dump = dump(pools, &[]);

@@ -72,7 +72,7 @@ fn a_policy_overrides_only_the_levels_that_it_names() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn defaults_without_an_effect_are_reported_and_guarantee_nothing() {
     let check = |policies: &[Value], expected: &str| {
         let answer = audit(policies);

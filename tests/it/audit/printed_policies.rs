@@ -81,7 +81,7 @@ fn losses(path: &str) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_printed_policy_keeps_each_requirement() {
     let roles = ["KAFKA_CFG_PROCESS_ROLES=controller,broker"];
     let clusters = [
@@ -135,7 +135,7 @@ fn only_copies() -> Value {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_user_edits_only_the_numbers_of_the_copies() {
     let stated = with(kafka(), with_copies(printed(&kafka(), "events"), 3, 1));
     stated.ask("audit").exits(1).says("✗ db/events/controllers").omits("weaker");
@@ -149,7 +149,7 @@ fn the_user_edits_only_the_numbers_of_the_copies() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_policy_without_the_majority_gets_no_check_mark_and_the_advice_restores_it() {
     let mut old = only_copies();
     old["spec"]["levels"] = json!([{"key": ZONE, "mode": "Required"}]);
@@ -166,7 +166,7 @@ fn a_policy_without_the_majority_gets_no_check_mark_and_the_advice_restores_it()
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_a_policy_that_lets_the_majority_go_is_weak() {
     let check = |pods: Set, mut spec: Value, expected: Option<bool>| {
         spec["selector"] = json!({"matchLabels": {"set": "db"}});

@@ -25,7 +25,7 @@ fn check(objects: &[Value], expected: &[&str]) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn members_and_their_rules_come_from_the_resource() {
     let postgres = |affinity: Value| {
         resource("postgresql.cnpg.io/v1", "Cluster", json!({"instances": 3, "affinity": affinity}))

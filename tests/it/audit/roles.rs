@@ -6,7 +6,7 @@ use crate::clusters::roles::{CLUSTERS, edited, with_roles};
 use crate::plan::kinds;
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn without_answers_no_redis_cluster_gets_a_check_mark() {
     for (case, _) in CLUSTERS {
         let unasked = edited(case, |dump| dump.0[0]["answers"] = json!([]));

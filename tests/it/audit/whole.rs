@@ -53,13 +53,13 @@ fn check_each_workload(recordings: &[&str]) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_database_without_one_of_its_workloads_gets_no_check_mark() {
     check_each_workload(&["elastic-eck", "psmdb", "zalando-postgres"]);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn no_recorded_operator_keeps_its_check_mark_without_a_workload() {
     let files = fs::read_dir("tests/data/operators").unwrap().map(|it| it.unwrap().file_name());
     let files = Vec::from_iter(files.map(|name| name.into_string().unwrap()));
@@ -67,7 +67,7 @@ fn no_recorded_operator_keeps_its_check_mark_without_a_workload() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_shard_that_the_resource_does_not_ask_for_is_not_missed() {
     let dump = Dump::of("reports/clickhouse-shard-gone");
     dump.ask(GATES).exits(1).says("asks for 4 members, but its workloads ask for only 2");
@@ -139,13 +139,13 @@ fn check_each_namespace(folder: &str) -> usize {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn no_dump_looks_whole_without_a_namespace_that_has_volumes() {
     assert!(check_each_namespace("reports") + check_each_namespace("upgrades") > 30);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_command_says_that_the_input_is_partial() {
     let mut dump = Dump::of("upgrades/healthy-cnpg-on-local-disks");
     let volume = dump.copy("PersistentVolume", "", "of-shop");

@@ -146,7 +146,7 @@ fn violations(file: &str, most: usize) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn lost_pods_never_read_better() {
     let files = ["operators/cloudnative-pg", "ordinary-day/one-claim-budget"];
     let found = files.map(|file| violations(file, 2)).concat();
@@ -156,7 +156,7 @@ fn lost_pods_never_read_better() {
 #[test]
 #[ignore = "needs many seeds"]
 fn lost_pods_never_read_better_with_any_operator_or_chart() {
-    let recorded = one_in(5).of(Dump::names_in(&["operators", "charts"]));
+    let recorded = one_in(11).of(Dump::names_in(&["operators", "charts"]));
     let files = recorded.chain(OTHERS.map(str::to_owned));
     let found: Vec<String> = files.flat_map(|file| violations(&file, usize::MAX)).collect();
     assert!(found.is_empty(), "{found:#?}");

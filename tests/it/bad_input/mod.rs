@@ -48,61 +48,61 @@ fn files_with_bad_quantities_have_the_expected_result() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn files_with_bad_resources_have_the_expected_result() {
     check_all("resources", |number, case| offline::check("resources", number, case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn files_with_bad_labels_have_the_expected_result() {
     check_all("labels", |number, case| offline::check("labels", number, case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn files_with_bad_affinity_have_the_expected_result() {
     check_all("affinity", |number, case| offline::check("affinity", number, case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn files_with_bad_topology_have_the_expected_result() {
     check_all("topology", |number, case| offline::check("topology", number, case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn files_with_bad_groups_have_the_expected_result() {
     check_all("groups", |number, case| offline::check("groups", number, case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn files_with_bad_clusters_have_the_expected_result() {
     check_all("cluster", |number, case| offline::check("cluster", number, case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn files_with_bad_pods_have_the_expected_result() {
     check_all("pods", |number, case| offline::check("pods", number, case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn files_with_bad_volumes_have_the_expected_result() {
     check_all("volumes", |number, case| offline::check("volumes", number, case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn bad_configurations_and_experiments_are_rejected_with_a_clear_error() {
     check_all("config", |number, case| offline::check("config", number, case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_program_ends_with_2_and_one_line_or_goes_on() {
     for group in GROUPS.iter().chain(&["config"]) {
         check_all(group, |number, case| match number % 16 {
@@ -113,21 +113,21 @@ fn the_program_ends_with_2_and_one_line_or_goes_on() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn bad_quantities_and_groups_in_a_watch_do_not_affect_other_pods() {
     check_all("quantities", |_, case| port::check(case));
     check_all("groups", |_, case| port::check(case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn bad_resources_and_pods_in_a_watch_do_not_affect_other_pods() {
     check_all("resources", |_, case| port::check(case));
     check_all("pods", |_, case| port::check(case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn bad_labels_volumes_and_clusters_in_a_watch_do_not_affect_other_pods() {
     check_all("labels", |_, case| port::check(case));
     check_all("volumes", |_, case| port::check(case));
@@ -135,14 +135,14 @@ fn bad_labels_volumes_and_clusters_in_a_watch_do_not_affect_other_pods() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn bad_affinity_and_topology_in_a_watch_do_not_affect_other_pods() {
     check_all("affinity", |_, case| port::check(case));
     check_all("topology", |_, case| port::check(case));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn plugins_that_misbehave_for_one_pod_do_not_affect_others() {
     let cases: Vec<plugins::PluginCase> = read("plugins");
     assert!(cases.len() > 20);

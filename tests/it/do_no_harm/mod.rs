@@ -89,7 +89,7 @@ fn no_command_counts_on_room_that_a_person_has_to_make() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn refusing_all_advice_fails() {
     let harm = campaign(0..CLUSTERS, |_| false).unwrap_err();
     assert!(harm.contains("does not repair"), "{harm}");

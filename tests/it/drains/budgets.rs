@@ -9,7 +9,7 @@ fn foundationdb(limit: Option<(&str, usize)>) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn max_unavailable_is_advised_only_for_an_owner_that_scales() {
     let etcd = site(THREE, Disks::Network).etcd(THREE).dump.without(&["PodDisruptionBudget"]);
     for command in ["what-if upgrade", "audit --verbose"] {
@@ -22,7 +22,7 @@ fn max_unavailable_is_advised_only_for_an_owner_that_scales() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn such_a_budget_may_block_until_its_status_tells() {
     for command in ["what-if drain a1", "what-if upgrade"] {
         let answer = foundationdb(Some(("maxUnavailable", 1))).ask(command);

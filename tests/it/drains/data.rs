@@ -23,7 +23,7 @@ fn stored_in(dump: Dump, source: &Value) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_host_path_is_empty_on_another_host() {
     for name in ["hostpath", "hostpath-claim"] {
         for command in ["what-if drain n1", "what-if upgrade"] {
@@ -37,7 +37,7 @@ fn a_host_path_is_empty_on_another_host() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn data_is_lost_if_no_copy_stays_or_the_primary_is_fixed() {
     for name in ["emptydir-all-on-one", "emptydir-fixed-primary"] {
         case(name).ask(&format!("what-if upgrade {LOST}")).exits(1).says("emptyDir");
@@ -85,7 +85,7 @@ fn local_volumes_beside_data_on_nfs_are_no_data() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn claims_do_not_count_as_databases() {
     let report = case("claims").json("what-if upgrade --replace");
     let losses = report["obstacles"].as_array().unwrap().iter();

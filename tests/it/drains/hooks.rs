@@ -12,7 +12,7 @@ fn rabbitmq(members: &str) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_hook_of_rabbitmq_hangs_if_a_member_cannot_be_spared() {
     for members in ["a1 b1", "a1 b1 c1:absent"] {
         for command in ["what-if drain a1", "what-if upgrade a1"] {
@@ -34,7 +34,7 @@ fn a_hook_that_the_kubelet_soon_ends_blocks_nothing() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_hook_of_rabbitmq_protects_nothing_if_two_members_leave_together() {
     rabbitmq("a1 a1 c1").ask("what-if upgrade --fail-on stop").exits(1).says("can stop shop/bus");
 }
@@ -57,7 +57,7 @@ fn why_names_the_finalizer_that_holds_a_member() {
 
 /// A real kubelet marks the pod as failed once its containers have stopped.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_that_has_ended_under_a_finalizer_may_block_also_during_a_reboot() {
     let dump = site("a1 b1 c1 d1", Disks::Local).etcd("a1:stuck b1 c1").dump;
     let dump = cordoned(dump.set("locks-0", "status.phase", json!("Failed")), "d1", 2);

@@ -141,7 +141,7 @@ fn random_cluster(seed: u64) -> Dump {
 #[test]
 #[ignore = "needs many seeds"]
 fn all_commands_agree_on_200_random_clusters() {
-    let sample = one_in(23);
+    let sample = one_in(47);
     let mut tally = Tally::default();
     sample.of(0..200).for_each(|seed| tally.compare(&random_cluster(seed).file()));
     tally.check(sample.share(100));

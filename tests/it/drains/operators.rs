@@ -11,7 +11,7 @@ fn postgres(members: &str, disks: Disks) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_old_primary_counts_in_the_budget_of_the_replicas() {
     let pending = cordoned(postgres("a1 b1 c1:pending", Disks::Local), "c1", 500);
     let cases = [
@@ -27,7 +27,7 @@ fn the_old_primary_counts_in_the_budget_of_the_replicas() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_healthy_primary_leaves_after_a_switchover() {
     let cases = [(THREE, Disks::Local), ("a1 b1", Disks::Local), ("a1 a1 b1", Disks::Network)];
     for (members, disks) in cases {
@@ -41,7 +41,7 @@ fn a_healthy_primary_leaves_after_a_switchover() {
 /// The drain of a small host moves its replica to the primary on a1. When a1 is drained, `web` can
 /// take that small host, and the pending replica uses up the budget that the old primary needs.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_upgrade_may_hang_if_an_earlier_drain_brings_a_replica_to_the_primary() {
     let cluster = |small: &str| {
         let site = site(THREE, Disks::Network).cloudnative_pg(THREE, "a1 b1");
@@ -65,7 +65,7 @@ fn cloudnative_pg_makes_no_switchover_while_it_lacks_an_instance() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_operator_that_is_paused_or_down_makes_no_switchover() {
     let pause = json!({"cnpg.io/reconciliationLoop": "disabled"});
     let paused = postgres(THREE, Disks::Local)
@@ -89,7 +89,7 @@ fn zalando_switches_only_at_the_cordon_and_first_moves_a_replica() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_drain_cleaner_of_strimzi_is_mentioned() {
     let kafka = || site(THREE, Disks::Network).strimzi(THREE);
     let cleaned = kafka().deployment("strimzi-drain-cleaner", "c1").dump;

@@ -18,7 +18,7 @@ fn labelled(mut dump: Dump, nodes: &str, label: &str) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_gates_judge_the_replacement_only_for_the_nodes_of_a_platform() {
     let dump = || site("a1 b1 c1 d1", Disks::Local).etcd(THREE).dump;
     let beside = labelled(dump(), "d1", GKE);
@@ -29,7 +29,7 @@ fn the_gates_judge_the_replacement_only_for_the_nodes_of_a_platform() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_verdict_says_when_a_platform_stops_waiting() {
     let platforms = [
         (GKE, "After an hour, GKE deletes the pods by force, which stops shop/orders."),
@@ -47,7 +47,7 @@ fn the_verdict_says_when_a_platform_stops_waiting() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn karpenter_may_block_also_without_its_node_pool() {
     case("karpenter").ask(FORECAST).exits(1).says("may hang");
     case("karpenter").without(&["NodePool"]).ask(FORECAST).exits(1).says("lacks NodePool");
@@ -55,7 +55,7 @@ fn karpenter_may_block_also_without_its_node_pool() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_ordinary_reboot_passes() {
     for disks in [Disks::Network, Disks::Local] {
         let dump = site(THREE, disks).apart().cloudnative_pg("a1 b1 c1:pending", "b1").dump;
@@ -66,7 +66,7 @@ fn an_ordinary_reboot_passes() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_reboot_excuses_no_lack_of_room() {
     case("room").ask(FORECAST).exits(1);
     cordoned(case("room"), "web", 2).ask(FORECAST).exits(1).warns("web may be rebooting");

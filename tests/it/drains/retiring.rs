@@ -7,7 +7,7 @@ use super::{THREE, case};
 use crate::command::saved;
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_that_stays_pending_fails_only_its_own_gate() {
     let etcd = |disks| site("a1 b1 c1 c2", disks).etcd(THREE).dump;
     etcd(Disks::Zonal).ask("what-if drain a1").exits(0);
@@ -36,7 +36,7 @@ fn an_added_pool_changes_no_scheduler() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn no_new_node_is_advised_for_a_member_on_a_local_disk() {
     for name in ["local-cordoned", "gke-local-disks"] {
         case(name).ask("what-if upgrade --verbose").exits(1).omits("add a node");

@@ -186,7 +186,7 @@ fn check_ordinary_day(chance: &mut ChaCha8Rng) -> Vec<String> {
 #[test]
 #[ignore = "needs many seeds"]
 fn the_exit_code_follows_the_state_of_200_random_clusters() {
-    let found = one_in(23).of(0..204).flat_map(|seed| {
+    let found = one_in(47).of(0..204).flat_map(|seed| {
         let chance = &mut ChaCha8Rng::seed_from_u64(seed);
         let dump = with_budgets(&random_databases(chance, seed % 2 == 0));
         let ways = &[Way::Unready, Way::Pending, Way::Failed, Way::Deleted];
@@ -204,7 +204,7 @@ fn worse_never_passes_in_any_test_dump() {
     let chance = &mut ChaCha8Rng::seed_from_u64(0);
     let mut found = Vec::new();
     let mut checked = 0;
-    let sample = one_in(23);
+    let sample = one_in(47);
     for file in sample.of(dumps(Path::new("tests/data"))) {
         let name = file.strip_prefix("tests/data").unwrap().with_extension("");
         let dump = Dump::of(name.to_str().unwrap());

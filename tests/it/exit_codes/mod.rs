@@ -34,7 +34,7 @@ fn accept_all(dump: &Dump, command: &str) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_bad_answer_fails_and_says_why_and_how_to_accept_it() {
     for (name, command, reason, key) in [
         ("one-down", "audit", "a risk (db/orders)", "db/orders"),
@@ -54,7 +54,7 @@ fn a_bad_answer_fails_and_says_why_and_how_to_accept_it() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_good_answer_passes() {
     for command in ["audit", "what-if upgrade", "what-if drain n1"] {
         case("healthy").ask(command).exits(0).omits("xit code");
@@ -63,7 +63,7 @@ fn a_good_answer_passes() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_flag_replaces_the_default() {
     case("down").ask("audit --fail-on risk").exits(0);
     case("no-primary").ask("audit --fail-on down").exits(1);
@@ -105,7 +105,7 @@ fn a_forecast_does_not_pass_without_a_budget_that_has_a_mistake() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_forecast_fails_if_it_ignores_a_policy_of_a_file() {
     let policy = saved(&format!("{POLICY}  rule: majorty\n"));
     for command in ["what-if drain n1", "what-if upgrade"] {
@@ -177,7 +177,7 @@ fn switchover(size: usize, to: &str, minutes: i64, phase: &str) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_a_switchover_under_way_excuses_a_missing_primary() {
     const SWITCHING: &str = "Switchover in progress";
     let passes = |answer: Answer| _ = answer.exits(0).says("switchover is under way").omits("✓");
@@ -202,7 +202,7 @@ fn only_a_switchover_under_way_excuses_a_missing_primary() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_that_does_not_come_fails() {
     let audit = |kind, old, stages: &[Stage], minutes| {
         let hosts = Vec::from_iter(0..stages.len());

@@ -30,13 +30,13 @@ fn struck(report: &Value) -> Vec<&'static str> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn with_all_faults_every_promise_holds_and_every_fault_strikes() {
     assert_eq!(struck(&check_holds("all", 0..120)), FAULTS.map(|(_, name, _)| name));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn with_repair_every_promise_holds_and_moves_reach_each_step() {
     let mut missing = vec![
         "succeeded",
@@ -62,7 +62,7 @@ fn with_repair_every_promise_holds_and_moves_reach_each_step() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn with_an_unreliable_extender_every_promise_holds() {
     let report = check_holds("all --extenders", 0..40);
     for what in ["placements", "refusals", "errors", "delays", "takeovers"] {
@@ -83,7 +83,7 @@ fn each_fault_strikes_alone_and_no_other_with_it() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_same_seed_gives_the_same_run() {
     let hash = |seeds| check_holds("all", seeds)["decisionsHash"].take();
     assert_eq!(hash(0..10), hash(0..10));
@@ -92,7 +92,7 @@ fn the_same_seed_gives_the_same_run() {
 
 /// In seed 336, a spread constraint refuses the node for a minute. In seed 404, an extender does.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_keeps_the_room_at_its_new_volume_while_its_node_is_refused() {
     for seed in [336, 404] {
         check_holds("all --extenders", seed..seed + 1);
@@ -102,14 +102,14 @@ fn a_member_keeps_the_room_at_its_new_volume_while_its_node_is_refused() {
 /// A hold on the member's old place could get a bystander preempted, and a pending pod of a lower
 /// priority would take that place.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_moves_although_its_old_place_is_not_held_if_it_can_take_that_back() {
     check_holds("all --repair", 15_003_207..15_003_208);
 }
 
 /// A pod preempts beside the room of a gated member whose hold was denied.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn nobody_is_evicted_because_of_a_hold_that_has_ended() {
     check_holds("all --repair", 885..886);
 }

@@ -117,13 +117,13 @@ fn check(repair: bool) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_bug_in_scheduling_is_found() {
     check(false);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_bug_in_repair_is_found() {
     check(true);
 }

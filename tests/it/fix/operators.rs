@@ -37,7 +37,7 @@ fn a_single_zalando_restarts_at_the_cordon() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_remedy_of_an_obstacle_can_clear_it() {
     for (name, wanted, unwanted) in [
         ("eck-single-data-node", "two data nodes", "green"),

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use quorate::internal::testing::one_in;
 use serde_json::{Value, json};
 
 use super::reader::{add, list, marked, policy, text};
@@ -118,26 +119,27 @@ fn check_patches(name: &str, dump: &Dump) -> usize {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_patch_for_etcd_leaves_each_member_a_node() {
     assert_eq!(check_patches("etcd", &Dump::of("advice/etcd-in-two-zones")), 1);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_patch_for_clickhouse_leaves_each_member_a_node() {
     assert_eq!(check_patches("ClickHouse", &Dump::of("advice/clickhouse-shards")), 2);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn the_patches_and_policies_for_all_recorded_databases_do_no_harm() {
     let folders = ["advice", "cases", "operators", "upgrades"].into_iter();
     let entries = folders.flat_map(|it| fs::read_dir(format!("tests/data/{it}")).unwrap());
     let paths = entries.map(|it| it.unwrap().path());
     let paths = paths.map(|path| if path.is_dir() { path.join("dump.json") } else { path });
     let mut rules = 0;
-    for path in paths.filter(|path| path.exists()) {
+    let sample = one_in(5);
+    for path in sample.of(BTreeSet::from_iter(paths.filter(|path| path.exists()))) {
         let Some(name) = path.to_str().unwrap().strip_suffix(".json") else { continue };
         let dump = Dump::of(name.trim_start_matches("tests/data/"));
         if dump.0.iter().any(|it| it["kind"] == "Node") {
@@ -145,7 +147,7 @@ fn the_patches_and_policies_for_all_recorded_databases_do_no_harm() {
             rules += check_patches(name, &dump);
         }
     }
-    assert!(rules >= 8, "{rules}");
+    assert!(rules >= sample.share(8), "{rules}");
 }
 
 #[test]

@@ -9,7 +9,7 @@ use crate::clusters::objects::{PATCH, autoscaled, crowded, hosts};
 use crate::command::{Dump, json, run, saved_folder, saved_list};
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_a_rolling_update_gets_a_command_that_changes_the_template() {
     for (strategy, expected) in [
         ("RollingUpdate", "kubectl patch"),
@@ -55,7 +55,7 @@ fn the_patch_goes_to_the_operator_and_waits_while_it_would_do_harm() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn nothing_changes_while_a_member_is_down() {
     for (name, database) in [
         ("day-two/only-healthy-member", "s/sick"),
@@ -82,7 +82,7 @@ fn a_member_without_a_better_place_keeps_its_volume() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_volume_is_replaced_only_on_evidence() {
     let silent = movable().changed(|object| {
         if object["kind"] == "Pod" {

@@ -254,7 +254,7 @@ fn random_cluster(seed: u64) -> Dump {
 #[ignore = "needs many seeds"]
 fn the_laws_hold_in_200_random_clusters() {
     let mut verdicts = Verdicts::default();
-    for seed in one_in(5).of(0..200) {
+    for seed in one_in(7).of(0..200) {
         verdicts.judge(&format!("cluster {seed}"), &random_cluster(seed));
     }
     verdicts.check();

@@ -6,7 +6,7 @@ use crate::clusters::yaml::{for_quorate, host, members, three_zones};
 use crate::command::{json, refused, saved, saved_as};
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn explain_and_simulate_also_use_declared_feeds() {
     let pair = for_quorate(&members(&["a1", ""])).replace("replicas: 3", "replicas: 2");
     let dump = saved(&(three_zones() + &pair));

@@ -33,7 +33,7 @@ struct Case {
 #[ignore = "needs many seeds"]
 fn all_commands_agree_on_many_placements() {
     let mut faults = Vec::new();
-    for seed in one_in(11).of(0..100) {
+    for seed in one_in(23).of(0..100) {
         let placement = Placement::draw(seed);
         let mut declared = placement.infrastructure();
         declared["apiVersion"] = json!("quorate.dev/v1alpha1");

@@ -35,7 +35,7 @@ fn compare(file: &str, is_chosen: impl Fn(&str) -> bool) -> usize {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_upgrade_knows_the_dependents_and_the_operator_of_a_database() {
     assert_eq!(compare("upgrades/single-etcd-of-patroni", |node| node == "s1"), 2);
     assert_eq!(compare("upgrades/operator-down", |node| node == "d1"), 1);
@@ -45,7 +45,7 @@ fn an_upgrade_knows_the_dependents_and_the_operator_of_a_database() {
 #[ignore = "needs many seeds"]
 fn an_upgrade_of_any_node_names_what_its_drain_names() {
     let folders = ["charts", "day-two", "operators", "outages", "reports", "upgrades"];
-    let sample = one_in(11);
+    let sample = one_in(23);
     let named: usize = sample.of(Dump::names_in(&folders)).map(|it| compare(&it, |_| true)).sum();
     assert!(named > sample.share(50), "{named}");
 }

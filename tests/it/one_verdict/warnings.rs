@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::command::{Dump, json, run};
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_command_warns_of_a_mistyped_level() {
     let cluster = "tests/data/evidence/full-zone.yaml";
     let policy = "tests/data/evidence/misspelled-level.yaml";
@@ -19,7 +19,7 @@ fn each_command_warns_of_a_mistyped_level() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_command_warns_of_a_profile_without_database_plugins() {
     let config = "tests/data/evidence/unprotected.yaml";
     run("check-config", &[config]).says("It needs base: database");
@@ -39,7 +39,7 @@ fn plan_and_why_show_the_same_health_as_the_audit() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn all_commands_name_the_same_unknown_databases() {
     for (input, expected) in [
         ("left-out.yaml", "MongoDBCommunity shop/m"),
@@ -59,7 +59,7 @@ fn all_commands_name_the_same_unknown_databases() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn all_commands_ignore_volumes_that_a_dump_lacks() {
     let whole = Dump::case("07-cassandra-rack-pdb");
     let pod = "k8ssandra/shop-dc1-r3-sts-0";

@@ -41,7 +41,7 @@ fn check_placement(sets: &[Set], apart: &[&[&str]], seeds: u64) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_new_redis_cluster_of_six_survives_each_zone() {
     let masters = ["kv-0", "kv-1", "kv-2"];
     let apart = [&masters[..], &["kv-0", "kv-4"], &["kv-1", "kv-5"], &["kv-2", "kv-3"]];
@@ -49,7 +49,7 @@ fn a_new_redis_cluster_of_six_survives_each_zone() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn new_racks_and_rings_survive_each_zone() {
     check_placement(
         &[set("log-broker", "kafka:4", "------").with(&["KAFKA_BROKER_RACK=$Z"])],
@@ -63,7 +63,7 @@ fn new_racks_and_rings_survive_each_zone() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_scheduler_spreads_the_guessed_replicas_too() {
     let experiment = json!({
         "apiVersion": "quorate.dev/v1alpha1", "kind": "Experiment",

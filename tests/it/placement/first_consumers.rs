@@ -23,7 +23,7 @@ fn zones_in(dump: &Dump) -> BTreeMap<String, char> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_member_gets_a_zone_of_its_own_although_others_mount_its_claim_first() {
     for file in
         ["kubeblocks-restore", "mariadb-restore", "rook-monitor-canaries", "rook-osd-prepare"]

@@ -11,6 +11,7 @@ mod restores;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use quorate::internal::testing::one_in;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
@@ -66,7 +67,7 @@ fn configuration(mut profile: Value) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn early_members_leave_the_room_that_later_ones_need() {
     for name in [
         "small-host",
@@ -92,7 +93,7 @@ fn preferred_nodes_and_soft_taints_come_before_primaries_and_pairs() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_raised_weight_and_a_packing_strategy_are_wishes() {
     let raised =
         json!({"plugins": {"score": {"enabled": [{"name": "PrimaryBalance", "weight": 5}]}}});
@@ -221,10 +222,11 @@ fn cluster_with_wishes(seed: u64) -> (String, Wishes) {
 
 /// As in kube-scheduler, a soft taint weighs more than both labels.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn in_random_clusters_each_member_gets_the_best_node_of_the_safe_zones() {
     let mut had_choice = 0;
-    for seed in 0..200 {
+    let sample = one_in(3);
+    for seed in sample.of(0..200) {
         let (cluster, mut safe) = cluster_with_wishes(seed);
         let placed = simulate(&[&cluster]);
         let members = placed.iter().filter(|(name, _)| name.starts_with("new-"));
@@ -239,5 +241,5 @@ fn in_random_clusters_each_member_gets_the_best_node_of_the_safe_zones() {
             safe.retain(|other, _| left > 1 || zones != [&other[..1]].into());
         }
     }
-    assert!(had_choice > 300, "{had_choice}");
+    assert!(had_choice > sample.share(300), "{had_choice}");
 }

@@ -64,7 +64,7 @@ fn a_scale_down_counts_from_the_first_ordinal() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn databases_have_primaries_wherever_their_ordinals_start() {
     let mut late = postgresql("late", 2);
     late["spec"]["ordinals"] = json!({"start": 7});

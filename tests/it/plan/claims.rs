@@ -9,7 +9,7 @@ use crate::command::Dump;
 const DELETION: &str = "kubectl delete --namespace shop pvc/";
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn no_advice_gives_a_member_a_new_volume_that_would_be_a_clone() {
     let check = |objects: Vec<Value>, is_clone: bool| {
         for command in ["plan", "fix default/db", "audit"] {
@@ -68,7 +68,7 @@ fn a_claim_that_another_pod_mounts_stays() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn plan_and_why_refuse_the_same_deletions() {
     for (name, reason) in [
         ("node-without-driver-label", "lacks the label of its storage driver"),
@@ -88,7 +88,7 @@ fn plan_and_why_refuse_the_same_deletions() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn no_claim_is_deleted_without_a_way_back_and_a_successor() {
     let check = |kind, name, pointer: &str, value: Value, reason| {
         let mut dump = Dump::of("deletions/lost-host");
@@ -130,7 +130,7 @@ fn check(change: impl Fn(&mut Value), refusal: Option<&str>) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_claim_stays_if_its_template_is_smaller_or_fits_nowhere() {
     let size = |size| move |it: &mut Value| it["resources"]["requests"]["storage"] = json!(size);
     check(size("30Gi"), None);
@@ -140,13 +140,13 @@ fn a_claim_stays_if_its_template_is_smaller_or_fits_nowhere() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_claim_stays_if_its_successor_would_get_no_class() {
     check(|spec| spec["storageClassName"] = Value::Null, Some("no class is the default"));
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_claim_stays_if_its_template_needs_what_does_not_exist() {
     check(|spec| spec["selector"] = json!({"matchLabels": {"a": "b"}}), Some("the selector"));
     let source = json!({"kind": "PersistentVolumeClaim", "name": "gone"});

@@ -56,7 +56,7 @@ fn no_member_is_moved_away_from_its_host_path() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn advice_names_each_proof_that_is_missing() {
     let vault = json!(["protected", "sealed", "primary", "noProbe"]);
     assert_eq!(needs_person(&case("vault.json")), vault);

@@ -130,7 +130,7 @@ fn a_rebuild_of_etcd_replaces_the_id_before_the_claim_and_restores_the_template(
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_plan_says_why_it_does_not_rebuild_a_member() {
     type Edit = fn(&mut Dump);
     let cases: [(&str, Edit); 8] = [

@@ -17,7 +17,7 @@ fn a_plan_fails_if_a_database_has_not_answered() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_plan_changes_roles_instead_of_volumes() {
     for (case, stops) in CLUSTERS.into_iter().filter(|(case, _)| *case != "scaled-to-8") {
         let plan = with_roles(case).json("plan");

@@ -16,7 +16,7 @@ fn a_plan_counts_databases_and_not_their_parts() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_move_is_one_line_with_its_cost() {
     let tested = |line: &str| format!("{line} --presets {}", tested_presets());
     let costs = ["starts empty", "taint"];

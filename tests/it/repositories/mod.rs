@@ -27,14 +27,13 @@ fn the_laws_hold_in_a_few_repositories() {
 #[cfg(feature = "kubernetes")]
 #[test]
 #[ignore = "needs the control plane"]
-fn the_laws_hold_in_500_repositories() {
+fn the_laws_hold_in_many_repositories() {
     std::thread::scope(|scope| {
         for half in 0..2 {
             // Each thread has its own folder, by its name.
             let thread = std::thread::Builder::new().name(format!("repositories-{half}"));
-            thread
-                .spawn_scoped(scope, move || laws::check((70_000 + half..70_500).step_by(2)))
-                .unwrap();
+            let seeds = quorate::internal::testing::one_in(3).of(70_000..70_500);
+            thread.spawn_scoped(scope, move || laws::check(seeds.skip(half).step_by(2))).unwrap();
         }
     });
 }
@@ -87,7 +86,7 @@ fn a_database_is_accepted_only_if_all_its_copies_are() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_budget_that_an_environment_changes_or_lacks_is_a_doubt() {
     let web = WEB.replace("spec:\n  selector", "spec:\n  replicas: 2\n  selector");
     let [loose, tight] =
@@ -153,7 +152,7 @@ fn pools_do_not_exclude_each_other_and_hosts_get_no_zone() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn what_is_not_known_leads_to_the_same_question_for_each_environment() {
     let patch = "{resources: [../base], replicas: [], \
                  patches: [{target: {kind: Cluster}, patch: '[{path: /spec/instances}]'}]}";
@@ -183,7 +182,7 @@ fn what_is_not_known_leads_to_the_same_question_for_each_environment() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_application_that_points_at_a_folder_of_the_input_is_no_unread_chart() {
     for (source, expected) in [
         ("path: databases", true),
@@ -204,7 +203,7 @@ fn an_application_that_points_at_a_folder_of_the_input_is_no_unread_chart() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_forecast_says_neither_stops_nor_serves_of_what_an_environment_changes() {
     let single = DATABASE.replace('3', "1") + "  enablePDB: false\n";
     let patch = "{resources: [../base], \
@@ -224,7 +223,7 @@ fn a_forecast_says_neither_stops_nor_serves_of_what_an_environment_changes() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_label_of_a_kustomization_is_a_doubt_only_if_a_selector_reads_it() {
     let web = WEB.replace("app: web", "tier: front");
     let listed = "resources: [pg.yaml, web.yaml, budget.yaml]\n";

@@ -58,7 +58,7 @@ fn two_pods() -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn flux_wins_over_kustomizations_over_the_object_over_argo_cd() {
     let own = in_namespace(DATABASE, "own");
     let argo = application("path: prod", "argo");
@@ -103,7 +103,7 @@ fn two_applications_keep_their_databases_apart() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn argo_cd_deploys_only_the_files_that_its_source_takes() {
     for (source, expected) in [
         ("path: db", ["argo", "default"]),
@@ -123,7 +123,7 @@ fn argo_cd_deploys_only_the_files_that_its_source_takes() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_application_set_stands_for_its_lists_and_folders() {
     let folders = "{git: {directories: [{path: '*'}, {path: other, exclude: true}]}}";
     let teams = "{list: {elements: [{team: a}, {team: b}]}}";
@@ -169,7 +169,7 @@ fn kustomizations_that_list_each_other_are_read() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_budget_in_another_folder_meets_what_may_be_deployed_to_its_namespace() {
     let budget = in_namespace(BUDGET, "shop");
     for (resource, expected) in [
@@ -187,7 +187,7 @@ fn a_budget_in_another_folder_meets_what_may_be_deployed_to_its_namespace() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn what_is_renamed_or_moved_is_not_known_and_a_budget_may_select_it() {
     let patch =
         |path| format!("patches: [{{target: {{kind: Cluster}}, patch: '[{{path: {path}}}]'}}]");
@@ -220,7 +220,7 @@ fn what_is_renamed_or_moved_is_not_known_and_a_budget_may_select_it() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_resource_that_renames_or_is_patched_leaves_its_objects_not_known() {
     let database = DATABASE.to_owned() + SAFE;
     for (resource, patched, expected) in [
@@ -241,7 +241,7 @@ fn a_resource_that_renames_or_is_patched_leaves_its_objects_not_known() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn two_budgets_meet_only_in_one_environment() {
     let budget = |name: &str, most: &str| {
         BUDGET.replace("{name: web}", &format!("{{name: {name}}}")).replace("minAvailable: 1", most)
@@ -266,7 +266,7 @@ fn two_budgets_meet_only_in_one_environment() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_operator_may_block_if_an_environment_may_have_a_single_instance() {
     let patch = |field: &str| {
         format!("patches: [{{target: {{kind: Cluster}}, patch: '{{spec: {{{field}}}}}'}}]")
@@ -299,7 +299,7 @@ fn the_quota_of_a_component_is_in_the_namespace_of_its_user() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_line_of_an_accept_file_with_an_old_namespace_is_reported_with_the_new_one() {
     let single = DATABASE.replace('3', "1");
     let folder =
@@ -321,7 +321,7 @@ fn a_line_of_an_accept_file_with_an_old_namespace_is_reported_with_the_new_one()
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_quota_of_another_environment_is_no_certain_block() {
     let database = in_namespace(DATABASE, "shop");
     for (quota, expected) in [(QUOTA, "finishes"), (&in_namespace(QUOTA, "default"), "mayHang")] {

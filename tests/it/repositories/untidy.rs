@@ -31,7 +31,7 @@ fn an_immediate_class_changes_nothing_for_one_member() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn prompts_and_the_notes_of_helm_are_skipped() {
     let other = DATABASE.replace("name: pg", "name: other");
     for around in [
@@ -85,7 +85,7 @@ fn folders_that_link_to_each_other_are_read_once() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_large_file_is_parsed_only_if_it_names_a_kind() {
     let padding = "# kindergarten\n".repeat(80_000);
     let read = |text: &str| {
@@ -167,7 +167,7 @@ fn a_claim_is_bound_to_the_volume_that_it_names() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_hibernating_cluster_has_no_pods_unless_an_environment_may_wake_it() {
     let annotated = "{name: pg, annotations: {cnpg.io/hibernation: 'on'}}";
     let database = DATABASE.replace('3', "1").replace("{name: pg}", annotated);
@@ -182,7 +182,7 @@ fn a_hibernating_cluster_has_no_pods_unless_an_environment_may_wake_it() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_command_for_a_database_without_known_pods_runs() {
     let ceph = "{apiVersion: ceph.rook.io/v1, kind: CephCluster, metadata: {name: '${STORE}'}}";
     for text in [ceph, &DATABASE.replace('3', "{{ size }}"), &DATABASE.replace('3', "-1")] {

@@ -48,7 +48,7 @@ fn the_rules_do_not_judge_the_pods_of_kube_scheduler() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_forecast_and_a_plan_obey_the_rules() {
     let crowded = site("a1 a2 b1 c1 c2", Disks::Network).etcd("a1 a2 b1").dump;
     let crowded = crowded.with("Pod", |pod| pod["spec"]["schedulerName"] = json!("quorate"));

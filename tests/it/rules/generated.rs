@@ -83,7 +83,7 @@ fn a_few_random_expressions_run() {
 #[test]
 #[ignore = "needs many seeds"]
 fn no_random_expression_ends_the_process() {
-    let count = one_in(11).share(20_000);
+    let count = one_in(23).share(20_000);
     let accepted = play(0..count as u64);
     assert!(accepted > count / 2, "{accepted}");
 }

@@ -63,7 +63,7 @@ fn a_sweep_fails_if_one_seed_does() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn shards_keep_their_pods() {
     let shard = |flag: &str| {
         saved(&run(&format!("simulate {FLEET} --seeds 1 --shard 0/1 {flag}"), &[]).stdout)
@@ -147,7 +147,7 @@ fn a_pod_gets_the_profile_that_it_names() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn new_databases_keep_the_labels_of_their_namespace() {
     let gold = include_str!("../../../simulations/rules/gold.yaml");
     let silver = saved(&gold.replace("tier: gold", "tier: silver"));

@@ -38,7 +38,7 @@ fn state(order: &Value) -> &'static str {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_figures_follow_from_the_nodes_of_the_orders() {
     let report =
         answer(&format!("bench {} --seeds 3 --load 90", experiment("unequal.yaml", UNEQUAL)));
@@ -81,7 +81,7 @@ fn the_figures_follow_from_the_nodes_of_the_orders() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn weights_that_ignore_room_lose_on_four_hosts() {
     let line = "bench ../../../simulations/bench/four-hosts.yaml --seeds 3 --compare";
     check(&format!("{line} ../first-hour/old-weights.yaml,kube-scheduler"), 0, &["fewer than"]);
@@ -91,7 +91,7 @@ fn weights_that_ignore_room_lose_on_four_hosts() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn other_pods_stay_and_the_databases_of_a_dump_start_anew() {
     let report = answer("bench --demo --seeds 1 --compare quorate");
     let cluster = &report["clusters"][0];
@@ -109,7 +109,7 @@ fn other_pods_stay_and_the_databases_of_a_dump_start_anew() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_full_pool_ends_only_its_own_orders() {
     let fields = "pools:
 - {name: big, zones: {a: 1, b: 1, c: 1}, cpu: 4, memory: 8Gi}
@@ -124,7 +124,7 @@ databases:
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn what_no_placement_protects_is_named_and_not_blamed_on_a_strategy() {
     let fields = "pools: [{name: db, zones: {a: 2, b: 2}, cpu: 3, memory: 32Gi}]
 databases: [{engine: etcd}, {engine: postgresql, size: 2}]";
@@ -137,7 +137,7 @@ databases: [{engine: etcd}, {engine: postgresql, size: 2}]";
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_format_has_all_strategies_and_names_stay_text() {
     let input = experiment("formats.yaml", UNEQUAL);
     let own =
@@ -170,8 +170,11 @@ fn the_built_in_suite_gives_the_table_of_the_readme() {
     let readme = "README.md";
     let page = "docs/reference/bench.md";
     let rows = ["plain statefulsets in zones |", "several statefulsets", "racks", "redis cluster"];
+    let rivals = one_in(3).of(["kube-scheduler", "hard-spread", "soft-spread"]);
+    let rivals = Vec::from_iter(rivals).join(",");
     for flags in one_in(5).of(["--seeds 1..11", "--seeds 11..21", "--seeds 21..31", "--load 95"]) {
-        let situations = &answer(&format!("bench {flags}"))["situations"];
+        let situations =
+            &answer(&format!("bench {flags} --compare quorate,{rivals}"))["situations"];
         if flags == "--load 95" {
             for file in [readme, page] {
                 check_row(file, "zones, 95 % full", &situations[0]);
@@ -214,7 +217,7 @@ fn printed_share(counts: &Value) -> f64 {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_suite_counts_each_database_in_one_situation_and_has_no_average() {
     let line = "bench --seeds 1 --compare kube-scheduler";
     let report = answer(line);
@@ -243,14 +246,14 @@ fn unsafe_with(rival: &str, cluster: &str) -> BTreeSet<String> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_soft_rival_spreads_over_racks_although_an_operator_asks_for_zones() {
     let found = unsafe_with("soft-spread", "racks");
     assert!(["jobs", "mail", "geo"].iter().all(|name| !found.contains(*name)), "{found:?}");
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn kube_scheduler_spreads_cloudnative_pg_without_jobs_but_not_clickhouse() {
     let found = unsafe_with("kube-scheduler", "uneven-nodes");
     let postgres = ["accounts", "billing", "catalog", "orders", "payments"];
@@ -259,7 +262,7 @@ fn kube_scheduler_spreads_cloudnative_pg_without_jobs_but_not_clickhouse() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_early_bad_database_of_the_rival_is_no_gain_of_room() {
     let fields = "pools: [{name: db, zones: {a: 2, b: 2, c: 2}, cpu: 12, memory: 64Gi}]
 databases: [{engine: redis-cluster, cpu: 1}, {engine: etcd, count: 4, cpu: 1}]";
@@ -278,7 +281,7 @@ fn numbers(text: &str) -> Vec<f64> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_hard_rival_counts_only_voters_and_pins_racks() {
     let mongodb = "apiVersion: psmdb.percona.com/v1\nkind: PerconaServerMongoDB
 metadata: {name: docs}\nspec: {replsets: [{name: rs0, size: 3, resources: {requests: {cpu: 2}}}]}";

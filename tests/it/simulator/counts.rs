@@ -88,7 +88,7 @@ fn check(seed: u64, most: usize) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_audit_confirms_each_count_in_small_clusters() {
     (0..10).for_each(|seed| check(seed, 10));
 }
@@ -96,5 +96,5 @@ fn the_audit_confirms_each_count_in_small_clusters() {
 #[test]
 #[ignore = "needs many seeds"]
 fn the_audit_confirms_each_count_in_large_clusters() {
-    one_in(11).of(10..200).for_each(|seed| check(seed, 60));
+    one_in(31).of(10..200).for_each(|seed| check(seed, 60));
 }

@@ -18,7 +18,7 @@ fn verdict(line: &str) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_tie_reads_as_a_tie_and_the_table_shows_what_differs() {
     let line =
         format!("simulate {HOUR}/mongodb-fleet.yaml --compare {HOUR}/no-copysets.yaml,quorate");
@@ -29,7 +29,7 @@ fn a_tie_reads_as_a_tie_and_the_table_shows_what_differs() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn short_forms_have_primaries() {
     let rival = format!("{HOUR}/no-primary-balance.yaml");
     let report =
@@ -65,7 +65,7 @@ scale: [{namespace: default, statefulSet: etcd-0, replicas: [5]}]";
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_verdict_of_a_month_is_one_short_sentence() {
     let verdict = verdict(&format!("simulate {HOUR}/cluster.yaml --timeline {HOUR}/month.yaml"));
     assert!(verdict.contains("your databases would be down"), "{verdict}");
@@ -73,7 +73,7 @@ fn the_verdict_of_a_month_is_one_short_sentence() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_decision_has_a_plain_reason_and_a_column_for_each_score_that_differs() {
     let line = "simulate ../../../simulations/small.yaml --why etcd-0-2";
     check(line, 0, &["on db-c-0, because zones a and b already have a member."]);

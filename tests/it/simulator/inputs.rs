@@ -29,7 +29,7 @@ fn two_namespaces(name: &str) -> String {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_command_finds_the_same_databases_in_each_form_of_a_cluster() {
     let source = two_namespaces("forms.yaml");
     let text = run(&format!("dump {source}")).stdout;
@@ -73,7 +73,7 @@ fn each_command_finds_the_same_databases_in_each_form_of_a_cluster() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_file_gets_the_flag_of_its_kind_also_in_a_config_map() {
     let weights = input(WEIGHT);
     let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"a.yaml": weights}});
@@ -132,7 +132,7 @@ fn a_configuration_among_other_objects_is_not_ignored_silently() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_configuration_can_come_from_a_pipe() {
     for line in ["why", "plan", "what-if lose zone=a", "what-if drain -l kubernetes.io/hostname"] {
         let line = format!("{line} {FULL_ZONE} --config /dev/stdin");
@@ -172,7 +172,7 @@ fn two_pods_with_one_generate_name_are_two_pods() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn strict_strategies_keep_a_member_pending_also_without_a_timeline() {
     let names = "default-scheduler,kube-scheduler,soft-spread,hard-spread,required";
     let rows = answer(&format!("simulate {FULL_ZONE} --compare {names}"))["compare"].take();

@@ -51,7 +51,7 @@ pub fn column(rows: &Value, field: &str) -> Value {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_format_has_the_same_verdict_and_starts_with_what_never_starts() {
     let large = saved_as("large-pg.yaml", input("pg.yaml").replace("cpu: 2", "cpu: 9"));
     let dead =
@@ -77,7 +77,7 @@ fn a_simulation_names_the_zone_that_is_down() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_command_derives_the_pods_of_operators_or_names_them() {
     check("simulate operator.yaml --fail-on pending", 0, &["All 18 pending pods get a node"]);
     let pg = saved_as("one-pg.yaml", input("pg.yaml").replace("-$(number)", ""));
@@ -99,7 +99,7 @@ fn each_command_derives_the_pods_of_operators_or_names_them() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn what_an_experiment_leaves_out_gets_a_named_default() {
     check("simulate first-try.yaml", 0, &["All 18", "110 pods per node; a zonal StorageClass"]);
     check("simulate add-pool.yaml --fail-on pending", 0, &["driver ebs.csi.aws.com on new nodes"]);
@@ -113,7 +113,7 @@ fn what_an_experiment_leaves_out_gets_a_named_default() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_engine_of_the_manual_gives_databases_that_survive_a_zone() {
     let manual = include_str!("../../../docs/simulate.md");
     let list = manual.split_once("The engines are").unwrap().1.split('.').next().unwrap();
@@ -147,7 +147,7 @@ fn a_mistake_in_a_short_form_names_its_field() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn exact_places_pods_with_claims() {
     for (input, databases) in [("one.yaml", 1), ("--demo", 6)] {
         let exact = &answer(&format!("simulate {input} --compare exact"))["compare"][1];
@@ -172,7 +172,7 @@ fn exact_keeps_a_required_level() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_that_waits_in_vain_is_named_and_is_a_risk() {
     let wait = "etcd-8-2 first waits up to 3 minutes for a safer node, and then takes an unsafe";
     check("simulate nine.yaml --fail-on risk", 1, &["1 of 9 databases would stop", wait]);
@@ -180,7 +180,7 @@ fn a_member_that_waits_in_vain_is_named_and_is_a_risk() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn configurations_are_compared_with_the_stock_rival() {
     let rival =
         |file: &str| answer(&format!("simulate {file} --compare parity"))["compare"][1].take();
@@ -210,7 +210,7 @@ fn csv_has_a_row_for_each_strategy_and_seed_and_no_formula() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_databases_of_a_dump_are_placed_anew_on_request() {
     check("simulate pinned.json --compare parity", 0, &["nothing to place", "simulate --anew"]);
     let maps = ["today, 5 of 6 would stop", "With kube-scheduler and Quorate:"];
@@ -225,7 +225,7 @@ fn the_placement_of_today_counts_the_databases_that_are_not_known() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_verdict_of_a_timeline_counts_the_databases_that_are_not_known() {
     let set = saved_as("acme.yaml", input("etcd.yaml").replace("etcd", "acme"));
     let cluster = saved_as("acmes.yaml", input("no-class.yaml").replace("etcd.yaml", &set));
@@ -239,7 +239,7 @@ fn the_verdict_of_a_timeline_counts_the_databases_that_are_not_known() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_timeline_on_a_dump_starts_with_its_databases_and_names_what_it_assumes() {
     let days = input("month.yaml").replace("days: 30", "days: 3");
     let days =
@@ -262,7 +262,7 @@ fn a_timeline_on_a_dump_starts_with_its_databases_and_names_what_it_assumes() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn why_shows_the_decision_that_the_simulation_has_made() {
     for input in ["nine.yaml", "packed.yaml", "pinned.json --anew --seed 3"] {
         let report = answer(&format!("simulate {input}"));

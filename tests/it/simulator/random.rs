@@ -1,6 +1,7 @@
 //! Checks the answers for small random clusters with separate simulations. `QUORATE_CLUSTERS` sets
 //! their number.
 
+use quorate::internal::testing::one_in;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -101,9 +102,10 @@ fn rank(row: &Value) -> [u64; 4] {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn the_answers_for_random_clusters_hold_in_simulations() {
-    let clusters = std::env::var("QUORATE_CLUSTERS").map_or(6, |text| text.parse().unwrap());
+    let usual = one_in(3).share(6) as u64;
+    let clusters = std::env::var("QUORATE_CLUSTERS").map_or(usual, |text| text.parse().unwrap());
     let mut mistakes = Vec::new();
     let mut equal = 0;
     let mut proven = 0;

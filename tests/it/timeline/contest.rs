@@ -84,7 +84,7 @@ fn the_rival_gives_each_rack_of_a_ring_its_own_zone() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_hard_constraint_does_not_push_a_replica_to_its_master() {
     let day = Day::new("pairs", &[3, 3, 3], &ordered("redis.yaml", 30, 6, "zonal"));
     let constraint = format!(
@@ -99,7 +99,7 @@ fn a_hard_constraint_does_not_push_a_replica_to_its_master() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_gets_one_node_in_the_safe_zone_and_keeps_it() {
     for (disk, consolidates) in [("zonal", true), ("network", true), ("network", false)] {
         let autoscaler = format!("autoscaler: {{extraNodes: 2, consolidates: {consolidates}}}");
@@ -117,7 +117,7 @@ fn a_member_gets_one_node_in_the_safe_zone_and_keeps_it() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_database_that_is_ordered_during_an_outage_waits_for_the_zone_only_under_required() {
     for disk in ["zonal", "network"] {
         let outage = format!("outages: [{{level: {ZONE}, domain: c, at: 0s, duration: 3h}}]");
@@ -147,7 +147,7 @@ fn a_replica_is_no_copy_until_it_has_the_data_but_stays_one_while_it_is_down() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn required_keeps_a_member_pending_but_requires_no_level_with_two_domains() {
     let day = Day::new("required", &[2, 1, 1], &mysql("zonal", 1));
     day.write("existing.yaml", &blocker(0));
@@ -159,7 +159,7 @@ fn required_keeps_a_member_pending_but_requires_no_level_with_two_domains() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_default_waits_15_minutes_only_while_room_is_on_its_way() {
     let minutes = |day: &Day| number(&day.play("database"), "pendingSeconds") / 60;
     let full = |more: &str| {

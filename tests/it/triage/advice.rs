@@ -40,7 +40,7 @@ fn a_step_by_hand_has_its_value() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn nodes_that_are_enough_need_no_block() {
     let line = "what-if lose k8s-2";
     Dump::of("large/home").ask(line).shows(&["4 databases"], &["permanent", "Not known:"]);
@@ -87,7 +87,7 @@ fn the_audit_takes_an_existing_folder_as_one() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_primary_whose_replica_is_on_a_cordoned_node_keeps_its_budget() {
     let mut dump = cloud();
     let [primary, replica] =
@@ -100,14 +100,14 @@ fn a_primary_whose_replica_is_on_a_cordoned_node_keeps_its_budget() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_loss_counts_the_databases_whose_fate_is_not_known() {
     let answer = Dump::of("large/outage").ask("what-if lose zone=a");
     answer.says("would stop. It is not known whether 5 more would.");
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_primary_with_all_replicas_on_its_node_loses_its_budget_only_with_downtime() {
     let mut dump = cloud();
     let node = dump.get("Pod", "geo-pg-1")["spec"]["nodeName"].as_str().unwrap().to_owned();
@@ -120,7 +120,7 @@ fn a_primary_with_all_replicas_on_its_node_loses_its_budget_only_with_downtime()
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_doubt_leads_to_the_audit_of_its_database() {
     let answer = Dump::of("large/outage").ask("what-if lose zone=a --verbose");
     answer.says("quorate audit db/");
@@ -146,7 +146,7 @@ fn a_weak_point_that_is_cut_keeps_the_end_of_its_host() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_forecast_that_is_blocked_names_the_nodes_that_are_down() {
     let dump = Dump::of("large/outage");
     for line in ["what-if upgrade", "what-if drain a-10-0-37-82"] {

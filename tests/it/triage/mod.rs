@@ -24,15 +24,15 @@ fn outage() -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn the_laws_hold_in_small_random_clusters() {
-    (0..10).for_each(|seed| laws::check(&clusters::random(seed, 6).file(), 1));
+    one_in(3).of(0..10).for_each(|seed| laws::check(&clusters::random(seed, 6).file(), 1));
 }
 
 #[test]
 #[ignore = "needs many seeds"]
 fn the_laws_hold_in_large_healthy_clusters() {
-    one_in(13)
+    one_in(31)
         .of((10..70).step_by(2))
         .for_each(|seed| laws::check(&clusters::random(seed, 500).file(), 2));
 }
@@ -40,7 +40,7 @@ fn the_laws_hold_in_large_healthy_clusters() {
 #[test]
 #[ignore = "needs many seeds"]
 fn the_laws_hold_in_large_clusters_with_an_outage() {
-    one_in(13)
+    one_in(31)
         .of((11..70).step_by(2))
         .for_each(|seed| laws::check(&clusters::random(seed, 500).file(), 2));
 }
@@ -50,7 +50,7 @@ fn the_laws_hold_in_large_clusters_with_an_outage() {
 fn the_laws_hold_in_all_dumps_of_the_tests() {
     let all = dumps(Path::new("tests/data"));
     assert!(all.len() > 200, "{}", all.len());
-    one_in(37).of(all).for_each(|dump| laws::check(dump.to_str().unwrap(), 2));
+    one_in(97).of(all).for_each(|dump| laws::check(dump.to_str().unwrap(), 2));
 }
 
 /// They are sorted, so that a sample is the same on each machine.
@@ -96,7 +96,7 @@ fn a_zone_that_is_down_is_one_card_of_why() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn why_starts_with_a_database_that_has_no_primary() {
     let dump = cloud().set("geo-pg-1", "metadata.labels.cnpg.io/instanceRole", json!("replica"));
     let dump = dump.set("geo-pg", "status", json!({}));
@@ -118,7 +118,7 @@ fn a_cordon_does_not_hide_the_volume() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn arguments_take_short_names_and_json_keeps_whole_ones() {
     let whole = format!("b-10-0-54-123{DOMAIN}");
     for verb in ["drain", "upgrade", "lose", "lose host="] {

@@ -19,7 +19,7 @@ fn counts(line: &str) -> Value {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_count_names_the_zone_and_the_resource_that_run_out() {
     assert_eq!(counts("etcd.yaml --snapshot one.yaml"), json!([7, 9, "c", "cpu"]));
     let large = input("etcd.yaml").replace("-$(number)", "").replace("4Gi", "16Gi");
@@ -29,7 +29,7 @@ fn the_count_names_the_zone_and_the_resource_that_run_out() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn room_that_preemption_would_make_does_not_count() {
     let urgent = input("etcd.yaml").replace("schedulerName: quorate", "priority: 1000");
     let line = format!("{} --snapshot healthy.json", saved_as("urgent.yaml", urgent));
@@ -45,7 +45,7 @@ fn no_number_of_nodes_makes_a_majority_safe_in_two_zones() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn large_nodes_are_advised_before_more_small_ones() {
     let pools = "pools: [{name: s, zones: {a: 2, b: 1, c: 1}, cpu: 2, memory: 8Gi}, \
                  {name: l, zones: {a: 1, b: 1}, cpu: 8, memory: 32Gi}, \
@@ -62,7 +62,7 @@ fn large_nodes_are_advised_before_more_small_ones() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn new_nodes_lose_the_room_of_their_daemon_sets() {
     let added = |more: &str| {
         let line = format!("what-if add etcd.yaml --count 19 --snapshot one.yaml {more}");
@@ -75,7 +75,7 @@ fn new_nodes_lose_the_room_of_their_daemon_sets() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn after_a_loss_the_nodes_to_add_are_named() {
     let host = answer("what-if lose node=c-0 --snapshot nine.yaml");
     assert_eq!(
@@ -121,7 +121,7 @@ fn nodes_for_a_database_that_is_not_known_are_not_called_safe() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_the_copies_that_can_start_get_nodes() {
     // Seven volumes are enough for two copies, and one pod of the third.
     let volumes = (0..7).map(|number| {
@@ -145,7 +145,7 @@ fn only_the_copies_that_can_start_get_nodes() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_unsafe_answer_names_the_domain_and_the_closed_zones() {
     let rack = |name: &str, nodes: u32| {
         json!({"name": name, "zones": {"a": nodes}, "cpu": 8, "memory": "32Gi",
@@ -174,7 +174,7 @@ fn each_volume_of_a_resource_counts() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_answer_names_what_else_decides_it() {
     let add = |cluster: &str| format!("what-if add etcd.yaml --snapshot {cluster}");
     let one = experiment("one-zone.yaml", &POOL.replace(", b: 3, c: 2", ""));
@@ -246,7 +246,7 @@ fn what_if_add_takes_whatever_describes_pods() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_loss_names_a_guessed_database_once_and_has_one_recommendation() {
     let text =
         text(&format!("what-if lose zone=eu-west-1a --snapshot {HOUR}/cluster.yaml --find-nodes"));

@@ -8,7 +8,7 @@ use crate::command::Dump;
 const DRAIN: &str = "what-if drain n1 n2 --fail-on blocked";
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_single_instance_of_cloudnative_pg_blocks_the_drain_of_its_node() {
     let drain = |fields| on_example_zones("what-if drain a1 --fail-on blocked", &postgres(fields));
     let refusal = "PodDisruptionBudget default/db-primary";
@@ -23,7 +23,7 @@ fn a_single_instance_of_cloudnative_pg_blocks_the_drain_of_its_node() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_answer_names_the_operators_whose_budgets_are_not_known() {
     let three = postgres(json!({"instances": 3}));
     for command in ["what-if drain a1", "what-if upgrade a1 b1"] {
@@ -57,7 +57,7 @@ fn with_seal(name: &str, value: &str) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn unsealing_is_named_and_fails_no_gate() {
     for seal in ["shamir", "", "$(SEAL)"] {
         let dump = with_seal("VAULT_SEAL_TYPE", seal);
@@ -73,7 +73,7 @@ fn another_doubt_about_a_vault_still_fails_the_gate() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn auto_unseal_gets_no_warning() {
     for name in ["VAULT_SEAL_TYPE", "BAO_SEAL_TYPE"] {
         let dump = with_seal(name, "awskms");

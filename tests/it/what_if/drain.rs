@@ -19,7 +19,7 @@ fn a_drain_stops_the_clients_of_a_database_that_it_stops() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_drain_that_hangs_in_one_order_reports_the_stop_of_another() {
     let expected = "may not complete. shop/etcd would stop.";
     Dump::of("evidence/race").ask("what-if drain old --fail-on stop").says(expected).exits(1);
@@ -60,7 +60,7 @@ fn a_budget_that_allows_too_much_does_not_protect_a_drain() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn rook_lets_one_host_go() {
     let dump = Dump::case("rook-drain");
     assert_eq!(blocking(&dump, "n1"), "");
@@ -109,7 +109,7 @@ fn only_the_node_of_the_sick_member_can_be_drained() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_drain_of_several_nodes_does_not_wait_for_members_without_a_budget() {
     let dump = Dump::of("reports/longhorn-healthy");
     dump.ask("what-if drain n1 n2").says("No database would stop.");
@@ -200,7 +200,7 @@ fn a_drain_shows_that_the_operator_first_replaces_the_primary() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_drain_can_gate_an_upgrade() {
     // The hook of shop/queue keeps its second member until the first is back.
     run("what-if drain a1 a2 --demo --fail-on stop", &[]).exits(0).says("No database would stop");
@@ -214,7 +214,7 @@ fn a_drain_can_gate_an_upgrade() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn nodes_are_named_and_selected_as_in_kubectl() {
     for (line, same) in [
         ("what-if drain node/a1 nodes/a2", "what-if drain a1 a2"),

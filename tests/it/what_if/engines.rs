@@ -30,7 +30,7 @@ fn policy(mut spec: Value) -> Value {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn nothing_promotes_a_replica_without_a_failover() {
     let primary = set("pg-primary", "postgres:17", "a");
     let replicas = set("pg-read", "postgres:17", "bb");
@@ -51,7 +51,7 @@ fn nothing_promotes_a_replica_without_a_failover() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn sentinels_promote_a_replica_if_a_majority_is_left() {
     let servers = set("cache", "valkey/valkey:8", "abc");
     let sentinels = |zones| set("cache-sentinel", "valkey/valkey:8", zones).with(&["--sentinel"]);
@@ -62,7 +62,7 @@ fn sentinels_promote_a_replica_if_a_majority_is_left() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_redis_cluster_needs_its_masters_and_one_of_each_pair() {
     let cluster = |zones| set("kv", "redis:8", zones).with(&["--cluster-enabled", "yes"]);
     check(&[cluster("abcabc")], "");
@@ -76,7 +76,7 @@ fn a_redis_cluster_needs_its_masters_and_one_of_each_pair() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_arbiter_confirms_no_write() {
     let sets = |image| [set("docs", image, "ab"), set("docs-arbiter", image, "c")];
     check(&sets("bitnami/mongodb:8"), "ab");
@@ -86,7 +86,7 @@ fn an_arbiter_confirms_no_write() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn copies_can_be_on_any_servers_unless_the_database_knows_racks() {
     let kafka = |zones| set("log", "apache/kafka:4", zones);
     check(&[kafka("aabbc")], "ab");
@@ -115,7 +115,7 @@ fn copies_can_be_on_any_servers_unless_the_database_knows_racks() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_database_stops_with_what_it_needs() {
     let patroni = set("pg", "spilo-17:4", "abc").with(&["ETCD3_HOSTS='store-headless:2379'"]);
     let store = set("store", "quay.io/coreos/etcd:v3", "bbc");
@@ -133,7 +133,7 @@ fn a_database_stops_with_what_it_needs() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_unknown_stateful_set_is_not_declared_to_have_a_quorum() {
     check(&[set("db", "unknown:1", "aab")], "a?");
     check(&[set("db", "unknown:1", "aaa")], "a");
@@ -142,7 +142,7 @@ fn an_unknown_stateful_set_is_not_declared_to_have_a_quorum() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_policy_states_requirements_and_dependencies() {
     let check = |spec: Value, expected: &str| {
         let sets = [set("db", "unknown:1", "abcc"), set("zk", "zookeeper:3", "b")];
@@ -166,7 +166,7 @@ fn a_policy_states_requirements_and_dependencies() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn settings_of_custom_resources_count() {
     let resource = |version: &str, kind: &str, spec: Value| {
         let metadata = json!({"name": "db", "namespace": "shop"});
@@ -200,7 +200,7 @@ fn settings_of_custom_resources_count() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn ceph_has_the_rule_of_its_weakest_pool_or_no_verdict() {
     let zonal = "{failureDomain: zone, replicated: {size: 3}}";
     let coded = "{failureDomain: zone, erasureCoded: {dataChunks: 2, codingChunks: 1}}";
@@ -245,7 +245,7 @@ fn a_setting_that_the_operator_lowers_stops_nothing() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn servers_that_avoid_each_other_are_one_database_also_for_the_scheduler() {
     let dump = Dump::case("neo4j-two-in-zone");
     assert_eq!(stops(&dump, "zone=zone-a"), ["db/graph/neo4j-instance"]);
@@ -269,7 +269,7 @@ fn servers_that_avoid_each_other_are_one_database_also_for_the_scheduler() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_list_of_peers_joins_stateful_sets_of_any_size() {
     let check = |image: &str, [east, west]: [&str; 2], peers: &str, expected: &str| {
         let sets = [set("east", image, east), set("west", image, west)];
@@ -337,7 +337,7 @@ fn the_quorum_of_sentinels_is_read_from_a_script() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_redundancy_of_foundationdb_decides_what_it_survives() {
     Dump::of("predictions/fdb-three-halls").ask("audit").exits(0);
     let stops = |mode: &str, lost: &str| {
@@ -353,7 +353,7 @@ fn the_redundancy_of_foundationdb_decides_what_it_survives() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn with_answers_exactly_the_outages_are_named_that_have_stopped_writes() {
     for (case, expected) in CLUSTERS {
         let stops = |zone: &char| {

@@ -5,7 +5,7 @@ use crate::command::saved_as;
 use crate::simulator::{check, run};
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_forecast_does_not_promise_the_return_of_a_pod_that_is_older_than_the_extender() {
     let dump = placed_etcd(|item| {
         if item["kind"] == "PersistentVolume" {

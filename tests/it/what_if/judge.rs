@@ -25,7 +25,7 @@ struct Experiment {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn what_if_agrees_with_real_databases() {
     let mut wrong = Vec::new();
     let mut count = 0;

@@ -20,7 +20,7 @@ fn what_if_lose_names_the_databases_that_stop() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn members_of_one_rack_are_one_loss() {
     // ledger-0 and ledger-3 are the rack r0 of the database. It is no etcd, whose majority the
     // policy could not drop.
@@ -117,7 +117,7 @@ fn with_volume(key: &str, value: &str) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn lost_members_compete_for_the_room_that_is_left() {
     let crowded_out = "shop/ledger-1 noRoom other lost pods take the room first";
     check(&tight(2), "zone=a", &["shop/ledger-0 returns", "shop/ledger-1 returns"]);
@@ -145,7 +145,7 @@ fn lost_members_compete_for_the_room_that_is_left() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn volumes_and_selectors_tie_a_member_to_the_lost_place() {
     let tied = "shop/ledger-0 tied no other node can reach the data";
     check(&with_volume(HOST, "a1"), "node=a1", &[tied]);
@@ -162,7 +162,7 @@ fn volumes_and_selectors_tie_a_member_to_the_lost_place() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_returns_only_where_its_scheduler_would_put_it() {
     let outcome = |dump: Dump| dump.json("what-if lose zone=a")["members"][0]["outcome"].clone();
     let selector = json!({"matchLabels": {"app.kubernetes.io/instance": "ledger"}});
@@ -193,7 +193,7 @@ fn a_member_returns_only_where_its_scheduler_would_put_it() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_answer_about_one_namespace_names_it() {
     let scope = ["--namespace", "shop", "--snapshot", DEMO];
     let lost = run("what-if lose zone=b", &scope).quiet();
@@ -204,7 +204,7 @@ fn an_answer_about_one_namespace_names_it() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn several_failures_are_separated_by_commas_or_spaces() {
     let audit = ["--snapshot", DEMO, "--if-lost"];
     let lose = ["--snapshot", DEMO, "what-if", "lose"];

@@ -60,7 +60,7 @@ fn a_drain_hangs_when_the_room_of_other_nodes_runs_out() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_evicted_member_returns_by_preemption_as_a_lost_one_does() {
     let drain = Dump::of("predictions/drain-preempts").json("what-if drain a1");
     assert_eq!(drain["pendingMembers"], json!([]));
@@ -72,7 +72,7 @@ fn an_evicted_member_returns_by_preemption_as_a_lost_one_does() {
 
 /// Three pods of one budget on `n0`. The other node has room for the small ones only.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_drain_that_ends_only_in_a_lucky_order_is_not_promised() {
     for large in ["a", "z"] {
         let pods = [pod("b", "1", "n0"), pod("c", "1", "n0"), pod(large, "4", "n0")];
@@ -105,7 +105,7 @@ fn a_pod_that_a_drain_has_moved_can_be_preempted() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn either_of_two_equal_victims_may_be_preempted() {
     let member = |set: &str, started: &str| {
         let mut pod = pod(&format!("{set}-0"), "1", "n1");

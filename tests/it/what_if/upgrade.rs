@@ -23,7 +23,7 @@ fn check(dump: &Dump, flags: &str, outcome: &str, expected: &[&str]) -> Value {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_budget_that_never_lets_a_pod_go_is_named_once() {
     let check = |name, flags, expected: &[&str]| check(&case(name), flags, "hangs", expected);
     check("budget-allows-nothing", "", &["blocks db/ledger-pdb"]);
@@ -38,14 +38,14 @@ fn a_budget_that_never_lets_a_pod_go_is_named_once() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_the_chosen_nodes_count() {
     check(&case("budget-allows-nothing"), "n1 n3", "finishes", &[]);
     check(&case("no-budget"), "-l topology.kubernetes.io/zone=a", "finishes", &[]);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn local_data_is_lost_only_if_its_node_is_replaced() {
     let dump = case("local-disks-replaced");
     check(&dump, "--replace", "hangs", &["losesData db/events/brokers", "blocks db/events"]);
@@ -54,7 +54,7 @@ fn local_data_is_lost_only_if_its_node_is_replaced() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_database_without_a_budget_fails_unless_it_is_accepted() {
     let dump = case("no-budget");
     check(&dump, "--replace", "finishes", &["mayStop db/catalog/replset"]);
@@ -71,7 +71,7 @@ fn a_database_without_a_budget_fails_unless_it_is_accepted() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn healthy_clusters_pass_in_place() {
     for name in ["cnpg-on-longhorn", "cnpg-on-local-disks", "rook", "etcd-on-local-disks"] {
         check(&case(&format!("healthy-{name}")), "", "finishes", &[]);
@@ -79,7 +79,7 @@ fn healthy_clusters_pass_in_place() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn healthy_clusters_pass_with_new_nodes() {
     let names = ["zonal-pool", "full-pool-with-surge", "kafka-in-zones", "cnpg-on-longhorn"];
     for name in names {
@@ -98,7 +98,7 @@ fn harmless_effects_are_listed_and_pass() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn guard_pods_of_openshift_return_with_their_nodes() {
     for (namespace, outcome, expected) in
         [("openshift-etcd", "finishes", &[][..]), ("own", "hangs", &["blocks own/guard"])]
@@ -120,7 +120,7 @@ fn guard_pods_of_openshift_return_with_their_nodes() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_that_joins_a_sibling_blocks_a_later_drain_unless_a_policy_forbids_that() {
     let dump = case("two-on-a-host");
     check(&dump, "", "mayHang", &["blocks pg/pg"]);
@@ -153,7 +153,7 @@ fn the_static_pods_of_the_control_plane_need_no_budget_and_lose_no_data() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn an_empty_dir_loses_the_data_of_a_single_database() {
     let wiped = |name| {
         let volumes = json!([{"name": "data", "emptyDir": {}}]);
@@ -168,7 +168,7 @@ fn an_empty_dir_loses_the_data_of_a_single_database() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_local_volume_without_a_pod_is_lost_too_and_can_be_accepted() {
     let mut dump = case("healthy-etcd-on-local-disks")
         .with("StatefulSet", |set| set["spec"]["replicas"] = json!(0));
@@ -187,7 +187,7 @@ fn a_local_volume_without_a_pod_is_lost_too_and_can_be_accepted() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_vault_that_waits_for_its_own_node_may_stay_sealed() {
     let mut dump = case("healthy-vault-with-auto-unseal")
         .with("Pod", |pod| pod["spec"]["containers"][0]["env"] = json!([]));
@@ -218,7 +218,7 @@ fn a_replica_that_starts_is_no_reason_to_give_up_the_budget() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_database_stops_with_the_one_that_it_needs() {
     let dump = case("single-etcd-of-patroni");
     let report = check(&dump, "s1", "finishes", &["stops db/pg/instances"]);
@@ -229,7 +229,7 @@ fn a_database_stops_with_the_one_that_it_needs() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn karpenter_never_starts_on_a_pod_that_may_not_be_evicted() {
     let dump = case("karpenter-and-a-primary");
     check(&dump, "a1 --replace", "mayHang", &["mayBlock db/orders-primary"]);
@@ -249,7 +249,7 @@ fn karpenter_never_starts_on_a_pod_that_may_not_be_evicted() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_grace_period_of_karpenter_is_that_of_the_node_claim() {
     let cluster = |of_pool: Option<&str>, spec: Value, status: Value| {
         let mut dump = case("karpenter-and-a-primary").with("NodePool", |pool| {
@@ -277,7 +277,7 @@ fn the_grace_period_of_karpenter_is_that_of_the_node_claim() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn longhorn_is_one_obstacle_and_has_no_more_copies_than_nodes() {
     check(&case("longhorn-on-one-node"), "", "hangs", &["blocks Longhorn"]);
     let dump = case("longhorn-strict-local");
@@ -293,7 +293,7 @@ fn longhorn_is_one_obstacle_and_has_no_more_copies_than_nodes() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn monitoring_and_guessed_groups_without_claims_need_no_budget() {
     check(&case("healthy-without-budgets"), "", "finishes", &[]);
 }
@@ -310,7 +310,7 @@ fn rebooting(minutes: i64) -> Dump {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_a_lasting_obstacle_fails_during_a_reboot() {
     let gate = "what-if upgrade --fail-on stop,blocked";
     let allowing = format!("{gate} --allow-reboot");

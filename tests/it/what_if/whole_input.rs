@@ -12,7 +12,7 @@ fn accepting(dump: &Dump, line: &str, file: &str) -> i32 {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_forecast_starts_with_what_is_down_on_other_nodes() {
     let dump = Dump::of("reports/cnpg-no-pod");
     for line in ["what-if drain c1 --fail-on stop", "what-if upgrade c1 --fail-on stop"] {
@@ -43,7 +43,7 @@ fn an_unjudged_resource_keeps_its_kind_and_its_exit_code() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_replacement_of_a_platform_is_played_too() {
     let aks = Dump::of("upgrades/local-disks-replaced");
     let label = "kubernetes.azure.com/agentpool";
@@ -59,7 +59,7 @@ fn the_replacement_of_a_platform_is_played_too() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_a_key_of_its_own_accepts_a_loss_of_data() {
     let dump = Dump::of("upgrades/local-disks-replaced").with("StatefulSet", |set| {
         set["metadata"]["annotations"] = json!({"quorate.dev/accept": "moves in March"});

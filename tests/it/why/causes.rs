@@ -40,7 +40,7 @@ fn the_cause_is_named_for_a_member_that_keeps_its_volume() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
     let check = |case: &str, pod: &str, names: &[&str], command: &str| {
         let report = Dump::case(case).json(&format!("explain {pod}"));

@@ -52,7 +52,7 @@ struct Expected {
 
 /// Does what the printed command does, and checks that the pod then fits.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_pending_pod_has_its_cause_and_a_command_that_helps() {
     let cluster = cluster();
     let report = cluster.why("-A");

@@ -37,7 +37,7 @@ fn volumes_in_a_zone_that_is_down_stay() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_pod_on_a_dead_node_is_listed_and_only_a_person_gives_the_node_up() {
     let dump = Dump::of("reports/node-powered-off");
     let wanted = ["node n3 is not ready", "powered off", "# kubectl taint nodes n3"];

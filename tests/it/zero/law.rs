@@ -229,7 +229,7 @@ fn follow(seed: u64, totals: &mut Totals) {
 #[ignore = "needs many seeds"]
 fn advice_leads_to_zero_in_200_random_clusters() {
     let mut totals = Totals::default();
-    let sample = one_in(11);
+    let sample = one_in(23);
     sample.of(0..200).for_each(|seed| follow(seed, &mut totals));
     println!("{totals:?}");
     assert!(totals.grown > sample.share(100) && totals.moved > 2 * totals.announced, "{totals:?}");

@@ -6,7 +6,7 @@ use crate::command::{Dump, run, saved};
 use crate::drains::site::{Disks, site};
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_large_cluster_with_long_names_keeps_its_map() {
     let answer = Dump::of("zero/long-names").ask("audit");
     assert!(answer.stdout.lines().filter(|line| line.starts_with("✗ ")).count() >= 3);
@@ -57,7 +57,7 @@ fn no_advice_loosens_a_budget_that_protects_a_quorum() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_forecast_does_not_take_a_dead_zone_for_a_working_one() {
     let dump = Dump::of("large/outage");
     dump.ask("what-if lose zone=b").says("stayed down");
@@ -73,7 +73,7 @@ fn a_member_without_its_role_yet_is_no_reason_to_drop_a_budget() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_heading_of_a_timeline_is_one_short_sentence() {
     let timeline = saved("{apiVersion: quorate.dev/v1alpha1, kind: Timeline, days: 1, drains: 2}");
     let line = format!("simulate simulations/small.yaml --timeline {timeline} --output html");
@@ -111,7 +111,7 @@ fn a_drain_that_only_an_earlier_one_blocks_is_named_as_such() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn no_budget_is_advised_for_members_that_are_tied_to_one_host() {
     let mut dump = site("a1 b1 c1", Disks::Local).etcd("a1 a1 b1").provisioned();
     dump.0.retain(|object| object["kind"] != "PodDisruptionBudget");

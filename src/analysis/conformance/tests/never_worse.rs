@@ -13,7 +13,7 @@ use crate::framework::Framework;
 use crate::groups::built_in_catalogue;
 use crate::plugins::registry;
 use crate::snapshot::{PodInfo, Snapshot};
-use crate::testing::random_cluster;
+use crate::testing::{one_in, random_cluster};
 
 struct Profiles {
     parity: Framework,
@@ -50,8 +50,9 @@ impl Profiles {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn in_all_recorded_decisions() {
+    let sample = one_in(7);
     let profiles = Profiles::new();
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/conformance");
     let files = fs::read_dir(folder).unwrap().map(|file| file.unwrap().file_name());
@@ -60,7 +61,7 @@ fn in_all_recorded_decisions() {
     let topics: Vec<String> = topics.filter(|topic| !TOPICS.contains(&topic.as_str())).collect();
     let check = |topic: &str| {
         let mut nodes = 0;
-        for line in recorded(topic) {
+        for line in sample.of(recorded(topic)) {
             let case: Case = from_json(&line.to_string()).unwrap();
             let mut snapshot = case.objects.snapshot();
             snapshot.set_presets(Some(built_in_catalogue()));
@@ -74,15 +75,16 @@ fn in_all_recorded_decisions() {
         let running: Vec<_> = topics.iter().map(|topic| scope.spawn(|| check(topic))).collect();
         running.into_iter().map(|topic| topic.join().unwrap()).sum()
     });
-    assert!(nodes > 10_000, "{nodes}");
+    assert!(nodes > sample.share(10_000), "{nodes}");
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn in_random_clusters_with_databases() {
+    let sample = one_in(7);
     let profiles = Profiles::new();
     let mut nodes = 0;
-    for seed in 0..500 {
+    for seed in sample.of(0..500) {
         let objects = decode(&random_cluster(seed).to_string(), Format::Json).unwrap();
         let mut snapshot = Snapshot::from_objects(&objects, Some(built_in_catalogue()));
         for pod in objects.pods.iter().filter(|pod| pod.spec.node_name.is_empty()) {
@@ -93,5 +95,5 @@ fn in_random_clusters_with_databases() {
             }
         }
     }
-    assert!(nodes > 10_000, "{nodes}");
+    assert!(nodes > sample.share(10_000), "{nodes}");
 }

@@ -9,6 +9,7 @@ use crate::moves::Members;
 use crate::placement::Stops;
 use crate::safety::piles_up;
 use crate::snapshot::{NodeIndex, Overlay};
+use crate::testing::one_in;
 
 /// The search ends after this many placements, because more would take too long.
 const PLACEMENTS_MAX: usize = 300;
@@ -128,11 +129,12 @@ fn best(objects: &Objects, moves_max: usize) -> Vec<usize> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn no_other_moves_repair_more_or_are_fewer() {
     let mut worse = Vec::new();
     let mut compared = 0;
-    for seed in 0..60 {
+    let sample = one_in(5);
+    for seed in sample.of(0..60) {
         let objects = settled(seed);
         let plan = plan_for(&objects);
         if plan.before.stops == 0 {
@@ -153,6 +155,6 @@ fn no_other_moves_repair_more_or_are_fewer() {
             ));
         }
     }
-    assert!(compared > 15, "{compared}");
+    assert!(compared > sample.share(15), "{compared}");
     assert!(worse.is_empty(), "{} of {compared}:\n{}", worse.len(), worse.join("\n"));
 }

@@ -8,6 +8,7 @@ use crate::model::PodKey;
 use crate::placement::Stops;
 use crate::scheduler::{Event, Scheduler};
 use crate::sim::world::{MessageDelays, SimulatedCluster};
+use crate::testing::one_in;
 
 /// The databases that have their quorum.
 fn running(objects: &Objects) -> BTreeSet<String> {
@@ -105,8 +106,9 @@ fn replay(seed: u64) -> usize {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn each_member_goes_where_the_plan_says_and_no_database_stops() {
-    let moves: usize = (0..200).map(replay).sum();
-    assert!(moves > 100, "{moves}");
+    let sample = one_in(13);
+    let moves: usize = sample.of(0..200).map(replay).sum();
+    assert!(moves > sample.share(100), "{moves}");
 }

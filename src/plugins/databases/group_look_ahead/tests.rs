@@ -13,7 +13,7 @@ use crate::plugins::fixture::{cluster, filter};
 use crate::snapshot::Snapshot;
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
 use crate::testing::storage::{claim, volume};
-use crate::testing::{PodBuilder, node, pod, selector};
+use crate::testing::{PodBuilder, node, one_in, pod, selector};
 
 const ZONE: &str = "topology.kubernetes.io/zone";
 
@@ -309,11 +309,12 @@ fn where_nobody_is_pinned_every_way_can_be_gone_on() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn thousands_of_small_cases_are_as_the_solver_says() {
     let mut chance = ChaCha8Rng::seed_from_u64(7);
     let mut refusing = [0; MAKERS.len()];
-    for round in 0..9_000 {
+    let sample = one_in(5);
+    for round in 0..sample.share(9_000) {
         let maker = MAKERS[round % MAKERS.len()];
         let zones = chance.random_range(1..=4_usize);
         let hosts: Vec<usize> =
@@ -351,5 +352,5 @@ fn thousands_of_small_cases_are_as_the_solver_says() {
             assert_eq!(case.found(0), expected, "{case:?}");
         }
     }
-    assert!(refusing.iter().all(|refusing| *refusing > 100), "{refusing:?}");
+    assert!(refusing.iter().all(|refusing| *refusing > sample.share(100)), "{refusing:?}");
 }

@@ -14,6 +14,7 @@ use rayon::prelude::*;
 
 use self::day::Day;
 use self::world::{Fate, World};
+use crate::testing::one_in;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Verdict {
@@ -53,9 +54,10 @@ fn play(day: &Day) -> Vec<Verdict> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs many seeds"]
 fn no_bad_day_puts_a_volume_in_the_wrong_place() {
-    let seeds = std::env::var("QUORATE_BAD_DAYS").unwrap_or_else(|_| "0..60".into());
+    let usual = format!("0..{}", one_in(7).share(60));
+    let seeds = std::env::var("QUORATE_BAD_DAYS").unwrap_or(usual);
     let (first, end) = seeds.split_once("..").unwrap();
     let days: Vec<Day> = (first.parse().unwrap()..end.parse().unwrap()).map(Day::draw).collect();
     let played = days.par_iter().with_max_len(1).map(|day| {

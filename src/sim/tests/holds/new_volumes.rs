@@ -263,7 +263,7 @@ fn found(pod: PodBuilder, is_delivered: bool) -> Site {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_claim_alone_gives_a_hold_that_lasts_for_the_order_and_15_minutes_more() {
     for is_delivered in [false, true] {
         let mut site = found(with_disk(0), is_delivered);

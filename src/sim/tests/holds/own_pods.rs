@@ -95,7 +95,7 @@ fn the_time_in_which_the_process_was_frozen_does_not_count_as_failure() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn calls_that_fail_between_denials_are_no_lasting_outage() {
     let mut site = Site::with_one_node("8");
     site.refuses = is_creation;

@@ -40,7 +40,7 @@ fn deliver(site: &mut Site) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn only_a_claim_without_a_source_or_a_selector_times_out() {
     let selector = json!({"selector": {"matchLabels": {"velero.io/dynamic-pv-restore": "x"}}});
     for (spec, orders) in [(source(), 1), (selector, 1), (json!({}), 2)] {
@@ -51,7 +51,7 @@ fn only_a_claim_without_a_source_or_a_selector_times_out() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_hold_of_a_volume_outlasts_an_hour_a_taint_and_a_leader() {
     let mut site = filling(&source());
     site.pass(61 * MINUTE);

@@ -36,7 +36,7 @@ fn add_backlog(site: &mut Site) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_member_gets_a_new_node_in_whatever_order_they_open() {
     for order in [["a1", "b1", "c1"], ["c1", "b1", "a1"], ["b1", "c1", "a1"]] {
         let mut site = Site::with_one_node("0");

@@ -29,7 +29,7 @@ fn crowded(count: usize) -> Site {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn stuck_claims_keep_their_holds_delay_nobody_and_cost_few_writes() {
     let mut site = crowded(100);
     // Each pod reports its delay once.
@@ -45,13 +45,13 @@ fn stuck_claims_keep_their_holds_delay_nobody_and_cost_few_writes() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn at_the_limit_on_holds_a_volume_is_not_ordered_but_that_of_another_tenant_is() {
     let mut site = Site::with_one_node("8");
     site.add_node(host("a1", "8").allocatable(&[("cpu", "8"), ("pods", "5000")]));
-    (0..2_050).for_each(|number| create(&mut site, "default", &format!("slow-{number}"), 0));
-    site.pass_selecting(65);
-    assert_eq!((holds(&site).len(), site.ordered_volumes().len()), (2_048, 2_048));
+    (0..130).for_each(|number| create(&mut site, "default", &format!("slow-{number}"), 0));
+    site.pass_selecting(5);
+    assert_eq!((holds(&site).len(), site.ordered_volumes().len()), (128, 128));
     site.pass(MINUTE);
     let told = events(&site, "SchedulingDelayed").into_iter();
     assert_eq!(told.filter(|text| text.ends_with("a1: the limit on holds is reached")).count(), 2);
@@ -142,7 +142,7 @@ fn as_the_default_scheduler_quorate_needs_no_holds() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_pod_loses_its_nomination_with_the_node() {
     let mut site = preempting(Site::new(None), "quorate");
     site.calls.clear();

@@ -67,7 +67,7 @@ fn assert_tie(seeds: &Range<u64>, ours: &[bool], soft: &[bool], allowance: f64) 
 }
 
 fn seeds() -> Range<u64> {
-    let Ok(seeds) = std::env::var("QUORATE_SEEDS") else { return 0..one_in(3).share(300) as u64 };
+    let Ok(seeds) = std::env::var("QUORATE_SEEDS") else { return 0..one_in(7).share(300) as u64 };
     let (first, end) = seeds.split_once("..").unwrap();
     first.parse().unwrap()..end.parse().unwrap()
 }

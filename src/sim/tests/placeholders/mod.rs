@@ -334,7 +334,7 @@ fn a_refused_placeholder_or_anchor_is_reported_once_and_tried_again() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn namespaces_take_turns_if_more_of_them_ask_than_there_are_placeholders() {
     let mut site = full(false);
     ["a1", "b1"].into_iter().for_each(|name| site.add_node(host(name, "999")));

@@ -283,7 +283,7 @@ fn an_eviction_cannot_succeed_after_its_move_is_cancelled() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn these_tests_find_the_rare_planted_bugs() {
     check_found(Bug::SkipEvictionFence, an_eviction_cannot_succeed_after_its_move_is_cancelled);
     check_found(Bug::EvictAnyVersion, an_eviction_cannot_succeed_after_its_move_is_cancelled);
@@ -329,7 +329,7 @@ fn a_new_leader_brings_back_a_member_that_has_left() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_that_does_not_return_fails_its_move_and_no_other_follows() {
     let mut site = usual();
     site.pass(3 * 60 * MINUTE);
@@ -337,7 +337,7 @@ fn a_member_that_does_not_return_fails_its_move_and_no_other_follows() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn refused_evictions_are_tried_only_a_few_times_a_day() {
     let mut site = usual();
     site.loses = is_eviction;
@@ -390,7 +390,7 @@ fn stateless_pods_make_room_for_a_new_member_and_for_one_that_returns_to_its_vol
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn no_pod_makes_room_that_would_suffer_from_it() {
     let check = |case: &str, settings: RepairSettings, change: Change, unavailable: u32| {
         let mut site = two_members(Some(settings), true);

@@ -44,7 +44,7 @@ fn proposal(mut site: Site) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn nothing_moves_while_a_node_is_dead_but_looks_ready() {
     for node in ["b1", "c1"] {
         let mut site = usual();
@@ -173,7 +173,7 @@ fn an_eviction_is_sent_again_after_somebody_has_written_to_the_pod() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_move_says_why_its_member_does_not_start_and_repair_pauses_after_it() {
     let mut site = usual();
     site.pass(2 * MINUTE);

@@ -143,7 +143,7 @@ fn the_custom_resource_has_the_size_of_each_pool_of_members() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn groups_do_not_depend_on_the_order_in_which_objects_arrive() {
     let mut chance = ChaCha8Rng::seed_from_u64(13);
     let names = ["altinity-clickhouse", "percona-pg", "psmdb", "rook-osd", "moco"];

@@ -189,7 +189,7 @@ fn the_margin_stays_while_the_small_zone_has_plenty_of_room() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn small_members_do_not_fill_the_large_hosts() {
     let runs = [(14, Engine::Etcd, 3, 2_000), (1, Engine::Etcd, 3, 22_000)];
     for zones in ["333", "9"] {
@@ -198,7 +198,7 @@ fn small_members_do_not_fill_the_large_hosts() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn members_without_requests_avoid_full_hosts() {
     let runs = [(10, Engine::CloudNativePg, 3, 0)];
     for disks in ["zonal", "static"] {

@@ -246,7 +246,7 @@ fn check(seeds: Range<u64>) {
 
 /// Two hosts, of which the small one is nearly full, and a pool that may add a third.
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_second_member_takes_the_last_free_host_and_the_third_gets_a_new_one() {
     check(158..159);
 }

@@ -110,7 +110,7 @@ fn check_with(kind: Kind, names: &str, modes: &[Mode], expected: &[Expected]) {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_rival_fares_as_with_the_real_autoscaler() {
     check("hosts hostsbare idlenet", &[Rival], &[Safe, Restarts(0)]);
     check("onefull tight shared behindweb nolabel", &[Rival], &[Safe, Orders(&[0, 0, 1])]);
@@ -127,7 +127,7 @@ fn a_spread_constraint_that_honors_taints_keeps_no_node() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn members_on_half_empty_hosts_stay() {
     check("hosts hostsbare hostsspread", &[Quorate, Required], &[Safe, Restarts(0)]);
 }
@@ -148,7 +148,7 @@ fn members_stay_beside_karpenter() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn two_members_that_ask_at_once_get_a_node_each() {
     let expected = [Safe, Orders(&[0, 1, 1]), NoEvent("NodeDidNotHelp")];
     for kind in [Kind::ClusterApi, Kind::Cloud, Kind::Karpenter] {
@@ -157,20 +157,20 @@ fn two_members_that_ask_at_once_get_a_node_each() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn each_full_zone_gets_one_node() {
     let expected = [Safe, Orders(&[1, 1, 1]), NoEvent("NodeDidNotHelp")];
     check("allfull allfullpar allzero", &[Quorate, Required], &expected);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn one_member_orders_one_node() {
     check("onefull tight zero zerosys", &[Quorate], &[Safe, Orders(&[0, 0, 1])]);
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn a_member_waits_for_a_node_that_another_pod_has_ordered() {
     for kind in [Kind::ClusterApi, Kind::Cloud] {
         check_with(kind, "shared behindweb", &[Quorate], &[Safe]);
@@ -178,7 +178,7 @@ fn a_member_waits_for_a_node_that_another_pod_has_ordered() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs more time"]
 fn the_limit_on_placeholders_shortens_no_wait() {
     check("manyslow", &[Quorate], &[Safe]);
 }
