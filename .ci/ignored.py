@@ -2,7 +2,7 @@
 """Runs the tests that `cargo test` ignores. The reason in `#[ignore]` decides a test's groups.
 
 usage: .ci/ignored.py GROUP [PATTERN]   builds and runs a group, or its tests that match
-       .ci/ignored.py build             only makes the optimized build
+       .ci/ignored.py build [GROUP]     only builds the optimized program and its tests, or a group
        .ci/ignored.py check             fails if there is an ignored test that no script runs
 """
 
@@ -17,7 +17,11 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 SCRIPTS = (".ci/run", ".ci/live", ".ci/test")
-OPTIMIZED = ("--profile", "optimized", "--features", "planted", "--tests")
+PROFILE = ("--profile", "optimized", "--features", "planted")
+OPTIMIZED = (*PROFILE, "--test", "it", "--test", "memory")
+# Optimized unit tests are a second build of the whole library, which only pays with more seeds.
+UNIT = ("--lib",)
+UNOPTIMIZED = ("--tests",)
 CONTROL_PLANE = ("Kubernetes", "the control plane")
 
 # A standby may need 17.4 of the 18 seconds that these allow.
@@ -46,7 +50,7 @@ class Group:
     threads: int = os.cpu_count() or 1
     only_modules: tuple[str, ...] = ()
     except_modules: tuple[str, ...] = ()
-    build: tuple[str, ...] = OPTIMIZED
+    builds: tuple[tuple[str, ...], ...] = (UNIT, OPTIMIZED)
     environment: Mapping[str, str] = field(default_factory=dict)
 
     def has(self, test: Test) -> bool:
@@ -56,11 +60,13 @@ class Group:
 
 
 GROUPS = {
-    "slow": Group(("an optimized build", "many seeds", "script from util-linux")),
+    "slow": Group(("more time", "many seeds", "script from util-linux")),
     "browser": Group(("Chromium",), threads=1),
     # Tests on a control plane mostly wait, so more of them can run than there are cores.
-    "kubernetes": Group(("Kubernetes",), threads=3, build=("--tests",)),
-    "all-seeds": Group(("many seeds",), environment={"QUORATE_ALL_SEEDS": "1"}),
+    "kubernetes": Group(("Kubernetes",), threads=3, builds=(UNOPTIMIZED,)),
+    "more-seeds": Group(
+        ("many seeds",), builds=((*PROFILE, *UNIT), OPTIMIZED), environment={"QUORATE_SAMPLES": "7"}
+    ),
     "data": Group(("QUORATE_TEST_DATA",)),
     # `main_job` needs kube-controller-manager, which the Go program lacks.
     "control-plane": Group(
@@ -78,7 +84,10 @@ def output(*command: str) -> str:
 
 
 def build(flags: tuple[str, ...]) -> None:
-    output("cargo", "build", *flags, "--example", "custom_plugin")
+    if "--lib" in flags:
+        output("cargo", "test", *flags, "--no-run")
+    else:
+        output("cargo", "build", *flags, "--example", "custom_plugin")
 
 
 def ignored_tests(flags: tuple[str, ...]) -> list[Test]:
@@ -103,19 +112,24 @@ def run(group: Group, pattern: str = "") -> int:
         wanted = re.compile(pattern)
     except re.error as error:
         sys.exit(f"{pattern} is not a regular expression: {error}")
-    tests = [test for test in ignored_tests(group.build) if wanted.search(test.name)]
-    names = [test.name for test in tests if group.has(test)]
+    codes = []
+    skipped = []
+    for flags in group.builds:
+        tests = [test for test in ignored_tests(flags) if wanted.search(test.name)]
+        skipped += [test for test in tests if not group.has(test)]
+        # Without names, all tests would run.
+        if names := [test.name for test in tests if group.has(test)]:
+            cargo = ("cargo", "test", *flags, "--no-fail-fast", "--", "--ignored", "--exact")
+            command = (*cargo, f"--test-threads={group.threads}", *names)
+            environment = {**group.environment, **os.environ}
+            codes.append(subprocess.call(command, cwd=ROOT, env=environment))
 
-    skipped = [test for test in tests if not group.has(test)]
     others = [name for name, other in GROUPS.items() if any(map(other.has, skipped))]
     if pattern and others:
         print(f"Other tests match in these groups: {', '.join(others)}", file=sys.stderr)
-    # Without names, all tests would run.
-    if not names:
+    if not codes:
         sys.exit("No test of this group matches.")
-    cargo = ("cargo", "test", *group.build, "--no-fail-fast", "--", "--ignored", "--exact")
-    command = (*cargo, f"--test-threads={group.threads}", *names)
-    return subprocess.call(command, cwd=ROOT, env={**os.environ, **group.environment})
+    return int(any(codes))
 
 
 def never_run(tests: list[Test], scripts: str, sources: str) -> list[str]:
@@ -143,7 +157,7 @@ def check() -> None:
     scripts = "\n".join((ROOT / script).read_text() for script in SCRIPTS)
     files = output("git", "ls-files", "--cached", "--others", "--exclude-standard", "*.rs")
     sources = "\n".join((ROOT / file).read_text() for file in files.splitlines())
-    if tests := never_run(ignored_tests(OPTIMIZED), scripts, sources):
+    if tests := never_run(ignored_tests(UNOPTIMIZED), scripts, sources):
         problem = 'No script runs these tests. See "Where a new test runs" in CONTRIBUTING.md.'
         sys.exit("\n  ".join([problem, *tests]))
 
@@ -152,6 +166,9 @@ def main() -> None:
     match sys.argv[1:]:
         case ["build"]:
             build(OPTIMIZED)
+        case ["build", group] if group in GROUPS:
+            for flags in GROUPS[group].builds:
+                build(flags)
         case ["check"]:
             check()
         case [group, *pattern] if group in GROUPS and len(pattern) <= 1:
