@@ -11,7 +11,7 @@ pub struct Gist {
     pub(crate) databases: Vec<String>,
     /// The nodes that cannot be drained, or else those whose return would end the problem.
     pub(crate) nodes: Vec<Str>,
-    /// Whether no replica of the database may start before its primary.
+    /// Whether the return of the nodes could start a replica before its primary.
     pub(crate) needs_primary_first: bool,
     /// The pods or other objects, if the effect is said of these.
     pub(crate) objects: Vec<String>,

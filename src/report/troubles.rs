@@ -170,6 +170,7 @@ fn entry(pod: &Explanation, advised: &Explanation, call: &Invocation) -> Entry {
     let gist = Gist {
         databases: pod.groups.iter().map(|group| database(group).to_owned()).collect(),
         nodes: node.into_iter().collect(),
+        needs_primary_first: change.is_some_and(|change| change.starts_stale_replica),
         ..Gist::of_object(effect, name(pod)).because(cause)
     };
     let details = Some(call.command(["why", &name(advised)]));

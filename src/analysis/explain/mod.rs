@@ -12,6 +12,7 @@ mod holds;
 mod host_path;
 mod located;
 mod missing_pods;
+mod neighbours;
 mod new_node;
 mod obstacles;
 mod owner;

@@ -115,6 +115,16 @@ impl PrimaryFirst {
         self.has_replica(pod) || self.primaries.iter().any(|primary| primary.key == pod.key)
     }
 
+    /// Whether a primary is on the node of one of these pods.
+    pub(super) fn has_primary_beside(&self, pods: &[Arc<PodInfo>]) -> bool {
+        pods.iter().any(|pod| self.has_primary_on(&pod.node_name))
+    }
+
+    fn has_primary_on(&self, node: &Str) -> bool {
+        let mut primaries = self.primaries.iter().flat_map(|primary| &primary.pod);
+        !node.is_empty() && primaries.any(|pod| pod.node_name == *node)
+    }
+
     /// For example `the primary orders-2`.
     pub(super) fn primary(&self) -> String {
         let word = if self.primaries.len() == 1 { "primary" } else { "primaries" };
@@ -211,21 +221,23 @@ impl PrimaryFirst {
         let step = Step::inspect(format!("first bring back {primary}"), why);
         let Some(obstacle) = &self.obstacle else { return step };
         let other = format!("if its old pod cannot return, follow the manual, because {obstacle}");
-        Step { manual: self.manual.clone(), ..step.adding(Label::Or, [other]) }
+        self.with_manual(step.adding(Label::Or, [other]))
     }
 
     fn by_manual(&self, text: &str) -> Step {
-        Step { manual: self.manual.clone(), ..Step::manual(text) }
+        self.with_manual(Step::manual(text))
+    }
+
+    pub(super) fn with_manual(&self, step: Step) -> Step {
+        Step { manual: self.manual.clone(), ..step }
     }
 
     fn what_not_to_do(&self, view: &View<'_>, replica: &PodInfo, node: Option<&Str>) -> String {
-        let primaries = || self.primaries.iter().flat_map(|primary| &primary.pod);
-        let has_primary = |node: &Str| primaries().any(|pod| pod.node_name == *node);
         let is_dead = |node: &Str| view.snapshot().node(node).is_some_and(|it| it.is_not_ready());
         let how = match node {
             _ if replica.terminal => ", so do not delete its pod".to_owned(),
             None => ", so do not help it to get a node".to_owned(),
-            Some(node) if is_dead(node) && !has_primary(node) => {
+            Some(node) if is_dead(node) && !self.has_primary_on(node) => {
                 format!(", so do not restart, taint or delete node {node}")
             }
             Some(_) => String::new(),

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::edit::exists;
 use super::primary_first::LOSS;
@@ -24,6 +25,9 @@ use crate::waiting::{could_take_over, may_have_run};
 
 /// The most pods that a warning names.
 const NAMED_MAX: usize = 3;
+/// Nodes that fail together are marked within this time, because each reports every ten seconds,
+/// and the node controller works through them in turn.
+const FAILED_TOGETHER: Duration = Duration::from_secs(60);
 
 /// A member that would take over without the newest writes.
 pub(crate) struct StaleReplica {
@@ -42,7 +46,7 @@ impl StaleReplica {
                 && membership.primary != Primary::Live
                 && group.can_promote_stale(pod, membership)
                 && (pod.has_claims() || has_host_path(view, pod))
-                && may_take_over(view, pod, membership);
+                && may_take_over(view, pod, &group, membership);
             is_at_risk.then(|| member_ahead(view, pod, &group, membership))?
         })?;
         // A pending pod was created after the one that it replaces had stopped.
@@ -69,13 +73,24 @@ impl StaleReplica {
     }
 }
 
-/// A member on a dead node counts only with the label of a replica. Otherwise, each member of a
-/// database without labels would be told to wait for the others.
-fn may_take_over(view: &View<'_>, pod: &PodInfo, membership: &Membership) -> bool {
+/// A member on a dead node counts only if it has the label of a replica, or if a sibling has
+/// outlived it. Otherwise, each member of a database without labels would wait for the others.
+fn may_take_over(view: &View<'_>, pod: &PodInfo, group: &Group, membership: &Membership) -> bool {
     let Some(node) = view.snapshot().node_of(&pod.uid) else { return could_take_over(pod, view) };
     let role = membership.definition.role.as_ref();
+    let is_replica = role.is_some_and(|role| pod.labels.contains_key(&role.key));
     view.nodes().not_ready().contains(node)
-        && role.is_some_and(|role| pod.labels.contains_key(&role.key))
+        && (is_replica || group.voters().any(|other| has_outlived(view, &other.pod, pod)))
+}
+
+/// Whether both are on nodes that have failed, and that of `pod` did so clearly later.
+fn has_outlived(view: &View<'_>, pod: &PodInfo, other: &PodInfo) -> bool {
+    let failure = |pod: &PodInfo| {
+        let node = view.snapshot().node_of(&pod.uid)?;
+        view.snapshot().times_of(view.nodes().name(node)).unready
+    };
+    let times = failure(pod).zip(failure(other));
+    times.is_some_and(|(own, theirs)| later(theirs, FAILED_TOGETHER) < own)
 }
 
 /// The members that may have the newest writes, and how to let them start first.
@@ -104,6 +119,12 @@ fn member_ahead(
         return Some(MembersWithNewerWrites { remedy: format!("first bring back {names}"), names });
     }
 
+    let survivors = group.voters().filter(|other| has_outlived(view, &other.pod, pod));
+    let survivors = BTreeSet::from_iter(survivors.map(|other| &other.pod.key.name));
+    if !survivors.is_empty() {
+        return Some(MembersWithNewerWrites::unproven(any_of(survivors, NAMED_MAX)));
+    }
+
     // A new pod shows when its member stopped. One that is still to be created shows nothing.
     let stopped_later = |other: &PodInfo| match (other.creation_time(), pod.creation_time()) {
         (Some(theirs), Some(own)) => later(own, CREATED_TOGETHER) < theirs,
@@ -115,6 +136,7 @@ fn member_ahead(
     let placed = group
         .voters()
         .map(|member| &member.pod)
+        .filter(|other| !has_outlived(view, pod, other))
         .filter(|other| !is_replica(other) && (!other.was_never_ready() || stopped_later(other)));
     let pending = group.waiting.values().filter(|it| stopped_later(it) && may_have_run(it, view));
     let later_ones = Vec::from_iter(placed.chain(pending));

@@ -34,6 +34,9 @@ pub struct SuggestedChange {
     /// A better change that has no steps. `change` names it too.
     #[serde(skip)]
     pub first_choice: Option<String>,
+    /// Whether the change can also start another pod, which is a stale replica.
+    #[serde(skip)]
+    pub starts_stale_replica: bool,
 }
 
 impl SuggestedChange {
@@ -48,6 +51,7 @@ impl SuggestedChange {
             warning: None,
             blocked_by: None,
             first_choice: None,
+            starts_stale_replica: false,
         }
     }
 

@@ -5,6 +5,7 @@ use serde_json::json;
 use super::case;
 use crate::command::Dump;
 use crate::drains::site::{Disks, site};
+use crate::exit_codes::lives::ago;
 
 const LOSS: &str = "it can take over, and these writes are lost";
 
@@ -55,31 +56,73 @@ fn the_taint_of_the_primarys_node_names_the_replicas_that_it_starts() {
 
     let crossed = site().cloudnative_pg("a1 b1", "c1").zalando("b1 a1", "c1").dump;
     let answer = dead(crossed, &["a1", "b1"]).ask("why shop/orders-1");
+    answer.says("Fix: If you can, first keep the replica of shop/wiki from taking over");
+    answer.says(&taint("a1")).omits("first bring back");
+
+    let in_a_row = site().cloudnative_pg("a1 a1", "c1").zalando("b1 a1", "c1").dump;
+    let answer = dead(in_a_row, &["a1", "b1"]).ask("why shop/orders-1");
     answer.says("Fix: If you can, first bring back the primary of shop/wiki").says(&taint("a1"));
+}
+
+#[test]
+fn without_labels_the_member_whose_node_failed_last_comes_first() {
+    let failed = |minutes: [i64; 2]| {
+        let dump = site("a1 b1 c1", Disks::Network).zalando("a1 b1", "c1").dump;
+        let dump = dump.with("Pod", |pod| {
+            pod["metadata"]["labels"].as_object_mut().unwrap().remove("spilo-role");
+        });
+        ["a1", "b1"].into_iter().zip(minutes).fold(dump, |dump, (node, minutes)| {
+            let state =
+                json!({"type": "Ready", "status": "Unknown", "lastTransitionTime": ago(minutes)});
+            dump.set(node, "status.conditions", json!([state]))
+        })
+    };
+    let dump = failed([8, 180]);
+    dump.ask("why shop/wiki-1").says("First bring back wiki-0").says(LOSS).says(&taint("b1"));
+    dump.ask("why shop/wiki-0").says(&taint("a1")).omits(LOSS);
+    dump.ask("audit").says(LOSS);
+    failed([8, 8]).ask("why shop/wiki-1").says(&taint("b1")).omits(LOSS);
+}
+
+/// Lets all nodes reach the volume of a claim.
+fn untied(dump: Dump, claim: &str) -> Dump {
+    dump.with("PersistentVolume", |volume| {
+        if volume["spec"]["claimRef"]["name"] == claim {
+            volume["spec"].as_object_mut().unwrap().remove("nodeAffinity");
+        }
+    })
+}
+
+#[test]
+fn a_taint_that_cannot_start_the_pod_starts_no_stale_replica() {
+    let site = site("a1 b1 c1 d1", Disks::Local).zalando("a1 b1", "c1").etcd("b1 c1 d1");
+    let dump = dead(site.dump, &["a1", "b1"]);
+    dump.ask("why shop/locks-0").says(&taint("b1"));
+    let dump = untied(dump, "data-wiki-1");
+    dump.ask("why shop/locks-0").says("bring node b1 back").omits(&taint("b1"));
 }
 
 #[test]
 fn no_taint_erases_the_label_of_a_primary_that_cannot_start_elsewhere() {
     let dump = site("a1 b1 c1", Disks::Local).zalando("a1 b1", "c1").deployment("web", "b1").dump;
     let dump = dead(dump, &["a1", "b1"]);
-    dump.ask("why shop/wiki-0").says("bring node a1 back").omits(&taint("a1"));
+    dump.ask("why shop/wiki-0").says("bring node a1 back").says("https://").omits(&taint("a1"));
     dump.ask("why shop/web-5d8f-x0").says("first bring back the primary of shop/wiki").says(LOSS);
 }
 
 #[test]
-fn a_neighbour_of_such_a_primary_gets_the_taint_only_if_it_is_a_primary_that_can_move() {
+fn a_neighbour_of_such_a_primary_gets_the_taint_only_if_it_can_move_and_its_database_is_down() {
     let tied = || site("a1 b1 c1", Disks::Local).zalando("a1 b1", "c1");
     let web = dead(tied().deployment("web", "a1").dump, &["a1", "b1"]);
     web.ask("why shop/web-5d8f-x0").says("reaches the volume of shop/wiki-0").omits(&taint("a1"));
 
     let both = dead(tied().cloudnative_pg("a1 b1", "c1").dump, &["a1", "b1"]);
     both.ask("why shop/orders-1").omits(&taint("a1"));
-    let movable = both.with("PersistentVolume", |volume| {
-        if volume["spec"]["claimRef"]["name"] == "orders-1" {
-            volume["spec"].as_object_mut().unwrap().remove("nodeAffinity");
-        }
-    });
-    movable.ask("why shop/orders-1").says(&taint("a1")).says("also deletes shop/wiki-0");
+    let single = dead(tied().cloudnative_pg("a1", "c1").dump, &["a1", "b1"]);
+    for dump in [both, single] {
+        let answer = untied(dump, "orders-1").ask("why shop/orders-1");
+        answer.says(&taint("a1")).says("also deletes shop/wiki-0");
+    }
 }
 
 #[test]
@@ -101,7 +144,7 @@ fn the_audit_warns_of_a_replica_once_the_primary_has_a_new_pod() {
     let mut dump = dead(site.dump, &["a1", "b1"]);
     let primary = dump.get("Pod", "wiki-0");
     primary["metadata"]["labels"].as_object_mut().unwrap().remove("spilo-role");
-    primary["metadata"]["creationTimestamp"] = json!(crate::exit_codes::lives::ago(5));
+    primary["metadata"]["creationTimestamp"] = json!(ago(5));
     dump.ask("audit").says("If it starts before wiki-0").says(LOSS);
 }
 
@@ -135,7 +178,9 @@ fn forecasts_and_shared_cards_keep_the_order_too() {
 
     let both = site("a1 a2 b1 b2 c1", Disks::Network).cloudnative_pg("a1 b1", "c1");
     let both = dead(both.zalando("b1 a1", "c1").dump, &["a1", "b1"]);
-    both.ask("audit").says("each primary before its replicas");
+    for line in ["audit", "why"] {
+        both.ask(line).says("each primary before its replicas");
+    }
 }
 
 #[test]
@@ -176,7 +221,7 @@ fn only_a_statefulset_without_an_owner_is_created_again() {
             set["spec"]["podManagementPolicy"] = json!("OrderedReady");
         });
         let dump = dump.with("Pod", |pod| {
-            pod["metadata"]["creationTimestamp"] = json!(crate::exit_codes::lives::ago(5));
+            pod["metadata"]["creationTimestamp"] = json!(ago(5));
             pod["metadata"]["labels"].as_object_mut().unwrap().remove("spilo-role");
         });
         let dump = dump.with("Node", |node| node["spec"] = json!({"unschedulable": true}));
