@@ -132,7 +132,8 @@ pub trait SetPlugin: Send + Sync {
 /// So scores are added in steps, and the nodes with the highest sum so far are said to *lead*.
 ///
 /// A member of a database is scored in steps, and each step scores only the nodes that lead:
-/// `Deciding`, `ScarceRoom`, `Margin`, `Background` with `AmongLeading`, and `AmongSimilar`.
+/// `Deciding`, `BeforeMargin`, `Margin`, `ScarceRoom`, `Background` with `AmongLeading`, and
+/// `AmongSimilar`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ScoreRole {
@@ -155,6 +156,8 @@ pub enum ScoreRole {
     Convenience,
     /// Counts like `Deciding`, but before the scores of extenders, which have no upper limit.
     Safety,
+    /// Yields to the deciding scores, and overrules the margin.
+    BeforeMargin,
 }
 
 /// What a filter checks. Reports use it to find the object that keeps a pod pending.

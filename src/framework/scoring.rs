@@ -28,10 +28,11 @@ use crate::snapshot::{ExtenderAnswer, NodeIndex, PodInfo, View};
 const SIMILAR_POINTS: i64 = 10;
 
 /// The steps for a member: the roles that score, and how far a node may be behind to be scored.
-const STEPS: [(&[ScoreRole], i64); 5] = [
+const STEPS: [(&[ScoreRole], i64); 6] = [
     (&[ScoreRole::Safety, ScoreRole::Deciding], 0),
-    (&[ScoreRole::ScarceRoom], 0),
+    (&[ScoreRole::BeforeMargin], 0),
     (&[ScoreRole::Margin], 0),
+    (&[ScoreRole::ScarceRoom], 0),
     (&[ScoreRole::Background, ScoreRole::AmongLeading], 0),
     (&[ScoreRole::AmongSimilar], SIMILAR_POINTS),
 ];
@@ -229,7 +230,7 @@ impl Framework {
         if roles.iter().any(|(_, role)| *role == ScoreRole::Safety) {
             for (score, (_, role)) in self.scores.iter().zip(&mut roles) {
                 if score.is_own && *role == ScoreRole::Deciding {
-                    *role = ScoreRole::ScarceRoom;
+                    *role = ScoreRole::BeforeMargin;
                 }
             }
         }

@@ -143,7 +143,7 @@ impl Reasoning {
             let added = added.chain(extenders.then(|| (EXTENDERS.into(), rest)));
             added.filter(|(_, score)| *score != 0).collect()
         });
-        let room = scored.columns.iter().filter(|column| column.plugin == ROOM_RESERVE);
+        let room = scored.columns.iter().filter(|column| column.plugin.starts_with(ROOM_RESERVE));
         let avoided = room.flat_map(|column| {
             column.distinct().filter_map(|score| framework.reason_to_avoid(&column.plugin, score))
         });

@@ -11,6 +11,7 @@ mod installation;
 mod manuals;
 mod overruled;
 mod peers;
+mod quorums;
 mod relations;
 mod replica_sets;
 mod set_up;
@@ -38,6 +39,8 @@ pub(crate) use self::growth::CREATED_TOGETHER;
 pub(crate) use self::overruled::{Consensus, Overruled};
 use self::peers::Peers;
 pub(crate) use self::peers::SHARING_MAX;
+pub(crate) use self::quorums::QUORUM;
+use self::quorums::Quorums;
 use self::replica_sets::ReplicaSet;
 pub(crate) use self::set_up::SetUp;
 use self::sets::{NodeNeeds, Set};
@@ -66,6 +69,7 @@ pub struct Groups {
     counted: FxHashMap<Str, NodeIndex>,
     peers: Peers,
     sizes: Sizes,
+    quorums: Quorums,
     /// The StatefulSets, each with the number of members that it adds to its groups.
     sets: BTreeMap<PodKey, Set>,
     replica_sets: BTreeMap<PodKey, ReplicaSet>,
@@ -285,6 +289,7 @@ impl Groups {
             let before = group.lead();
             group.add(Member { pod: pod.clone(), node, membership: membership.clone() });
             group.read_declared(&membership.key, &self.declarations);
+            self.quorums.update(group);
             if group.lead() != before {
                 led_anew.push(membership.key.clone());
             }
@@ -307,6 +312,7 @@ impl Groups {
             let before = group.lead();
             group.remove(uid);
             group.read_declared(&membership.key, &self.declarations);
+            self.quorums.update(group);
             self.peers.go(node, group.members.values().map(|member| member.node));
             if group.lead() != before {
                 self.count_primaries(&membership.key);
@@ -327,6 +333,7 @@ impl Groups {
             group.wait(pod, membership);
             group.planned.get_or_insert_with(|| membership.definition.clone());
             group.read_declared(&membership.key, &self.declarations);
+            self.quorums.update(group);
         }
         self.of_waiting.insert(pod.uid.clone(), memberships.into());
     }
@@ -338,6 +345,7 @@ impl Groups {
             if let Some(group) = self.by_key.get_mut(&membership.key) {
                 group.stop_waiting(uid);
                 group.read_declared(&membership.key, &self.declarations);
+                self.quorums.update(group);
             }
             self.drop_if_empty(&membership.key);
         }
@@ -502,6 +510,7 @@ impl Groups {
     fn read_all_declared(&mut self, namespace: &Str) {
         for (key, group) in self.by_key.iter_mut().filter(|(key, _)| key.namespace == *namespace) {
             group.read_declared(key, &self.declarations);
+            self.quorums.update(group);
         }
     }
 

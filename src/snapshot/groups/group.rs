@@ -36,7 +36,7 @@ pub struct Group {
     /// [`Self::expect_third_voter`] assumes that a third voter will follow, and otherwise 0.
     expected: u32,
     /// How many voters the custom resources ask for. None if that is not known.
-    declared: Option<u32>,
+    pub(super) declared: Option<u32>,
     /// The rule that a boolean field of the custom resource selects. None if no such field is true.
     switched: Option<Rule>,
     /// The other settings in custom resources that affect the rule.
@@ -54,6 +54,8 @@ pub struct Group {
     pub(super) planned: Option<Arc<Definition>>,
     /// How many members their operator currently marks as primary.
     live: u32,
+    /// Whether `Quorums` has counted it.
+    pub(super) is_quorum: bool,
     /// The alphabetically first name of a StatefulSet that owns a voter on a node.
     first_owner: Option<Str>,
     /// The members without a pod that something other than a StatefulSet asks for. Only the copy
@@ -310,7 +312,7 @@ impl Group {
     }
 
     /// Returns the pods of all voters, whether they have a node or are pending.
-    fn voting_pods(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
+    pub(super) fn voting_pods(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
         self.voters().map(|member| &member.pod).chain(self.waiting.values())
     }
 

@@ -93,6 +93,23 @@ fn replicas_that_confirm_writes_are_needed() {
 }
 
 #[test]
+fn a_group_counts_as_a_quorum_while_it_needs_three_domains() {
+    let other = GroupKey::first_of(&"other".into());
+    let mut snapshot = instances(1);
+    let mut declared = declared_as("default", "pg", 3);
+    snapshot.set_custom_resource(&declared);
+    assert!(!snapshot.groups().has_other_quorum(&other));
+
+    declared.spec["postgresql"] = json!({"synchronous": {"method": "any", "number": 1}});
+    snapshot.set_custom_resource(&declared);
+    let (own, _) = snapshot.groups().iter().next().unwrap();
+    assert!(snapshot.groups().has_other_quorum(&other) && !snapshot.groups().has_other_quorum(own));
+
+    snapshot.remove_pod(&instance(1).build().metadata.uid);
+    assert!(!snapshot.groups().has_other_quorum(&other));
+}
+
+#[test]
 fn a_custom_resource_that_is_deleted_says_nothing_more() {
     let mut snapshot = instances(2);
     let declared = declared_as("default", "pg", 3);

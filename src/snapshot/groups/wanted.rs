@@ -51,6 +51,7 @@ impl Groups {
                 group.wanted = group.wanted.saturating_sub(*voters);
                 group.arbiters = group.arbiters.saturating_sub(*arbiters);
                 group.sets.remove(&name.name);
+                self.quorums.update(group);
             }
             self.count_primaries(key);
             self.drop_if_empty(key);
@@ -77,6 +78,7 @@ impl Groups {
             group.listed = if membership.definition.rule == Rule::Majority { peers } else { 0 };
             group.planned = Some(membership.definition);
             group.read_declared(&membership.key, &self.declarations);
+            self.quorums.update(group);
             if voters > 0 {
                 group.sets.insert(key.name.clone(), membership.rack);
             }

@@ -96,7 +96,7 @@ fn a_cached_image_does_not_gather_new_members() {
 fn the_reason_to_leave_the_emptiest_node_is_one_sentence() {
     let nodes = ["a1", "a2", "b1", "b2", "c1"].map(|name| node(name, 3));
     let cluster = list(nodes.into_iter().chain([postgresql("pg", 3)]));
-    let text = run("simulate --why=pg-2", &[&cluster]).stdout;
+    let text = run("simulate --why=pg-0", &[&cluster]).stdout;
     let sentence = "The pod avoids c1 to leave a failure domain with little room to later quorums";
     assert!(text.replace('\n', " ").contains(sentence), "{text}");
 }

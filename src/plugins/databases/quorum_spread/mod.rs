@@ -20,7 +20,7 @@ use crate::framework::{
     Registration, SCORE_MAX, SaferPlaces, Score, ScoreRole, SetPlugin,
 };
 use crate::groups::{Membership, ordinal};
-use crate::placement::{DownReason, FailureDomains, Health, TopologyMemo, UnitKind};
+use crate::placement::{DownReason, FailureDomains, HOST, Health, TopologyMemo, UnitKind};
 use crate::planted::{Bug, planted};
 use crate::snapshot::{DomainSums, NodeIndex, NodeSet, PodInfo, View};
 
@@ -52,9 +52,10 @@ struct Other {
     has_failed: bool,
 }
 
-/// Scores a node by how many other members share its failure domains. A shared zone counts for more
-/// than a shared rack or host.
+/// Scores a node by how many other members share its failure domains. A shared host counts most,
+/// and then a shared zone counts for more than a shared rack.
 struct MembersNearby<'a> {
+    /// The members in the domains of each level, and the weight of its fullest domain.
     levels: Vec<(DomainSums, i64)>,
     nodes: &'a [NodeIndex],
 }
@@ -164,17 +165,30 @@ impl<'a> MembersNearby<'a> {
     fn of(domains: &Arc<FailureDomains>, others: &[Other], nodes: &'a [NodeIndex]) -> Self {
         // Give a working member more weight than all failed members together. The replacement for a
         // failed member then prefers the failed member's zone to a zone with a working member.
-        let working = 1 + others.iter().map(|other| i64::from(other.has_failed)).sum::<i64>();
-        // Each level weighs more than all narrower ones together.
+        let failed = others.iter().map(|other| i64::from(other.has_failed)).sum::<i64>();
+        let working = 1 + failed;
         let levels = domains.levels.iter().rev().enumerate().map(|(place, level)| {
             let mut sums = DomainSums::new(level.column.clone());
             for Other { node, has_failed } in others {
                 sums.add(*node, if *has_failed { 1 } else { working });
             }
-            (sums, 1_i64 << place)
+            // Each level weighs more than all narrower ones together, but one member on the host
+            // weighs more than all levels. After a failure, the zones of the working members
+            // decide whether the database is safe, so the host gets no such weight then.
+            let weight = if level.key == HOST && failed == 0 {
+                fullest(&sums) << domains.levels.len()
+            } else {
+                1 << place
+            };
+            (sums, weight)
         });
         Self { levels: levels.collect(), nodes }
     }
+}
+
+/// The sum of the fullest domain, and at least 1.
+fn fullest(sums: &DomainSums) -> i64 {
+    sums.touched().iter().map(|domain| sums.get(*domain)).fold(1, i64::max)
 }
 
 impl Score for MembersNearby<'_> {
@@ -183,11 +197,11 @@ impl Score for MembersNearby<'_> {
             return;
         }
         for (sums, weight) in &self.levels {
-            let most = sums.touched().iter().map(|domain| sums.get(*domain)).max().unwrap_or(1);
+            let most = fullest(sums);
             for (node, score) in self.nodes.iter().zip(&mut *scores) {
                 let members = sums.at(*node);
                 if members != 0 {
-                    *score += weight * SCORE_MAX * members / most.max(1);
+                    *score += weight * SCORE_MAX * members / most;
                 }
             }
         }

@@ -10,8 +10,6 @@ pub(super) struct Demand {
     /// The load of the usable nodes, as a number of average members. Stateless pods count too,
     /// because they also grow into the free room.
     pub load: f32,
-    /// The requested share of the usable nodes' CPU or memory, whichever is higher.
-    pub requested_share: f32,
     /// The resources that the pod needs.
     pub own: Amounts,
     /// The resources that the average member needs.
@@ -59,11 +57,8 @@ impl Demand {
         let sizes = sizes.into_iter().map(|(size, _)| size);
         let largest = sizes.max_by(|a, b| bulk(a[0], a[1]).total_cmp(&bulk(b[0], b[1])));
         let large = largest.into_iter().chain(room.of_largest_claim()).collect();
-        let [all_cpu, all_memory] =
-            both.map(|id| sum(view.columns().allocatable(id), usable) as f32);
         let load = members.max(bulk(cpu, memory));
-        let requested_share = (cpu / all_cpu).max(memory / all_memory);
-        Self { load, requested_share, own: room.of_pod(pod), typical, large }
+        Self { load, own: room.of_pod(pod), typical, large }
     }
 }
 

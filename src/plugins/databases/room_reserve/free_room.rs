@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use crate::plugins::databases::storage::{FreeDisks, new_volumes};
 use crate::snapshot::groups::MemberSize;
-use crate::snapshot::{NodeIndex, PodInfo, ResourceId, View};
+use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// The upper bound for the number of members that fit on one node. No node runs more pods, and the
 /// bound keeps sums over nodes from overflowing.
@@ -92,14 +92,6 @@ impl<'a> FreeRoom<'a> {
         /// Added before rounding down, so that a float error does not turn an exact fit into none.
         const SLACK: f32 = 1e-4;
         (self.places(node, size, taken) + SLACK) as i32 as f32
-    }
-
-    /// The free share of a node's CPU or memory, whichever is less.
-    pub(super) fn free_share(&self, node: NodeIndex, view: &View<'_>) -> f32 {
-        let offered =
-            [ResourceId::CPU, ResourceId::MEMORY].map(|id| view.columns().allocatable(id));
-        let pairs = self.columns.iter().zip(offered);
-        pairs.map(|(free, all)| free[node.index()] / all[node.index()] as f32).fold(1.0, f32::min)
     }
 }
 

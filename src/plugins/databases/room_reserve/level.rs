@@ -3,11 +3,12 @@
 
 use std::sync::Arc;
 
+use super::CLEARLY_MORE;
+use super::demand::Demand;
+use super::free_room::{Amounts, FreeRoom};
 use crate::placement::{FailureDomains, HOST};
+use crate::snapshot::groups::QUORUM;
 use crate::snapshot::{NodeIndex, NodeSet, TopologyColumn};
-
-/// The number of domains that the smallest quorum needs to survive the loss of one domain.
-pub(super) const QUORUM: usize = 3;
 
 /// Places are added up as integers in units of 1/1024, so that a sum does not depend on the order
 /// of the nodes, as it would with floats.
@@ -18,6 +19,30 @@ pub(super) struct Level<'a> {
     /// None if each node is its own domain.
     column: Option<Arc<TopologyColumn>>,
     usable: &'a NodeSet,
+}
+
+/// A level at which room is scarce.
+pub(super) struct ScarceLevel<'a> {
+    level: &'a Level<'a>,
+    /// How many more average members fit into each domain.
+    pub places: Vec<f32>,
+    /// A domain is small unless it has clearly more places than all quorums that fit could use.
+    pub small: f32,
+}
+
+impl<'a> ScarceLevel<'a> {
+    /// None if new databases with three members, each in its own domain, could still add three
+    /// times the present load.
+    pub(super) fn of(level: &'a Level<'a>, demand: &Demand, room: &FreeRoom<'_>) -> Option<Self> {
+        let places = |node| room.places(node, &demand.typical, &Amounts::default());
+        let places = level.sums_if_scarce(demand.load + QUORUM as f32, places)?;
+        Some(Self { level, small: CLEARLY_MORE * quorums_that_fit(&places), places })
+    }
+
+    /// The places of the node's domain.
+    pub(super) fn places_at(&self, node: NodeIndex) -> f32 {
+        self.places[self.level.domain(node)]
+    }
 }
 
 impl<'a> Level<'a> {

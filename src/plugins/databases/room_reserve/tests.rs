@@ -1,5 +1,6 @@
 //! Tests of RoomReserve.
 
+use super::level::quorums_that_fit;
 use super::*;
 use crate::api;
 use crate::groups::Catalogue;
@@ -7,7 +8,7 @@ use crate::placement::{HOST, ZONE};
 use crate::plugins::fixture::{Scored, cluster, score, store};
 use crate::snapshot::volumes::{CapacityInfo, DriverInfo, NodeDrivers};
 use crate::snapshot::{Overlay, Snapshot};
-use crate::testing::storage::{capacity, claim, class, csi_node, volume};
+use crate::testing::storage::{capacity, claim, class, csi_node};
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
 /// A node whose zone is the first letter of its name.
@@ -59,23 +60,13 @@ fn a_small_zone_is_left_alone_once_its_room_is_scarce() {
 }
 
 #[test]
-fn members_share_a_host_for_room_only_in_a_busy_cluster() {
-    for (neighbour, expected) in [("1", &[][..]), ("12", &["a1", "b1"])] {
-        let web = pod("web").requests(&[("cpu", neighbour)]).on("a1");
-        let placed = [web, member("db-0", "4").on("a1"), member("db-1", "4").on("b1")];
-        let snapshot = databases([host("a1", "32"), host("b1", "32"), host("c1", "8")], placed);
-        check(member("db-2", "4"), &snapshot, expected);
-    }
-}
-
-#[test]
 fn a_member_that_a_forecast_has_removed_does_not_count() {
     let mut snapshot = databases([host("a1", "8")], [member("large-0", "7").on("a1")]);
     let pod = PodInfo::new(&member("db-0", "1").build());
     let figures = |view: &View<'_>| {
         let room = FreeRoom::of(&pod, &[], view);
         let demand = Demand::of(&pod, view.nodes().present(), &room, view);
-        (demand.load, demand.requested_share, demand.typical, demand.large)
+        (demand.load, demand.typical, demand.large)
     };
     let uid = member("large-0", "7").build().metadata.uid;
     let forecast = figures(&snapshot.view().with(Overlay::without(snapshot.pod(&uid))));
@@ -96,7 +87,7 @@ fn the_last_gap_for_a_large_member_is_kept_while_the_cluster_has_such_a_member()
     let nodes = [host("a1", "8"), host("a2", "6"), host("b1", "8"), host("b2", "6")];
     let nodes = nodes.into_iter().chain([host("b3", "9")]);
     let mut snapshot = databases(nodes, [member("large-0", "7").on("b3")]);
-    check(member("db-0", "1"), &snapshot, &["a1", "a2", "b1", "b2"]);
+    check(member("db-0", "1"), &snapshot, &[]);
     check(member("db-0", "2"), &snapshot, &["a2", "b2", "b3"]);
 
     snapshot.remove_pod(&member("large-0", "7").build().metadata.uid);
@@ -116,16 +107,6 @@ fn pod_slots_and_attachments_run_out_too() {
     }
     check(member("db-0", "1"), &snapshot, &[]);
     check(member("db-0", "1").claim("data"), &snapshot, &["a2"]);
-}
-
-#[test]
-fn a_host_keeps_its_last_static_disk() {
-    let mut snapshot = databases(["a1", "a2", "a3", "b1", "b2"].map(|name| host(name, "32")), []);
-    let disks = ["a1x", "a2x", "a2y", "b1x", "b1y", "b2x", "b2y", "a3x"]
-        .map(|name| volume(name).class("local").reached_from(HOST, &[&name[..2]]));
-    let by_hand = class("local", "kubernetes.io/no-provisioner");
-    store(&mut snapshot, [by_hand], disks, [claim("data").class("local")]);
-    check(member("db-0", "1").claim("data"), &snapshot, &["a2", "b1", "b2"]);
 }
 
 #[test]

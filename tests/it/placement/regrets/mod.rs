@@ -7,6 +7,7 @@
 
 mod cluster;
 mod judge;
+mod margin;
 mod objects;
 
 use quorate::internal::testing::one_in;
