@@ -135,7 +135,7 @@ fn postgresql_leaves_a_small_zone_only_to_a_quorum_that_exists_and_keeps_its_hos
     let folder = format!("{}/regrets/beside-etcd-quorate", env!("CARGO_TARGET_TMPDIR"));
     run("simulate --why db0/db-2", &[&folder]).says("another database needs three domains");
 
-    cluster.hosts = hosts(&[4, 1, 1], || 50);
+    cluster.hosts = hosts(&[6, 2, 2], || 50);
     assert_eq!(spread(&cluster, "two-small-zones"), [2, 3]);
 
     cluster.hosts = hosts(&[1, 1, 1], || 10);
