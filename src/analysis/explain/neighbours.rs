@@ -47,7 +47,9 @@ impl<'a> Neighbours<'a> {
             let is_own = other.uid == pod.uid;
             match PrimaryFirst::of_pod(&replay, other) {
                 Some(down) if !down.has_replica(other) => {
-                    let cannot_move = is_tied(view, other) || has_host_path(view, other);
+                    let cannot_move = is_tied(view, other)
+                        || has_host_path(view, other)
+                        || down.awaits_replica_elsewhere(node);
                     if down.rests_on_pods && cannot_move && (is_own || tied_primary.is_none()) {
                         tied_primary = Some((other.clone(), down));
                     }
@@ -63,6 +65,9 @@ impl<'a> Neighbours<'a> {
     /// Whether the taint gains enough for the pod to justify what it does to the others.
     pub(super) fn allow_taint(&self) -> bool {
         let view = self.question.view;
+        if self.tied_primary.as_ref().is_some_and(|(primary, _)| primary.uid == self.pod.uid) {
+            return false;
+        }
         if !is_tied(view, self.pod) {
             return self.tied_primary.is_none() || self.is_database_down();
         }
@@ -96,9 +101,15 @@ impl<'a> Neighbours<'a> {
             steps.push(self.keeping_role(last, has_taint));
         }
 
-        let change = match self.other_databases_first() {
-            Some((fact, first)) => {
-                SuggestedChange::new(plugin, format!("{cause}. {fact}"), steps, 0).second_to(first)
+        let change = match self.other_databases() {
+            Some(names) => {
+                let cause = format!("{cause}. That node also has a stale replica of {names}");
+                // That primary may be beside a stale replica too, so no order may be safe.
+                let first = format!(
+                    "if you can, first bring back the primary of {names}. If its node has a stale \
+                     replica too, stop one of the replicas from taking over"
+                );
+                SuggestedChange::new(plugin, cause, steps, 0).second_to(first)
             }
             None => SuggestedChange::new(plugin, cause, steps, 0),
         };
@@ -126,39 +137,22 @@ impl<'a> Neighbours<'a> {
         let Some((primary, down)) = &self.tied_primary else { return step };
         let node = self.node;
         let primary = &primary.key;
-        let reason =
-            "That pod cannot start elsewhere, and only its label shows that it is the primary";
-        if is_taint {
-            return step.adding(Label::Risk, [format!("this also deletes {primary}. {reason}")]);
-        }
-        let risk = format!(
-            "do not taint or delete node {node} before another node reaches the volume of \
-             {primary}. {reason}"
+        let loss = format!(
+            "deletes {primary}. That pod cannot start elsewhere now, and only its label shows that \
+             it is the primary"
         );
+        if is_taint {
+            return step.adding(Label::Risk, [format!("this also {loss}")]);
+        }
+        let risk = format!("do not taint or delete node {node}, because that {loss}");
         let other = format!("if the node cannot return, follow the manual of {}", down.database);
         down.with_manual(step.adding(Label::Risk, [risk]).adding(Label::Or, [other]))
     }
 
-    /// A sentence about the other databases with a stale replica here, and what to do for them.
-    fn other_databases_first(&self) -> Option<(String, String)> {
-        let others = self.replicas.iter().map(|(_, down)| down);
-        let others = Vec::from_iter(others.filter(|down| !down.has_member(self.pod)));
-        if others.is_empty() {
-            return None;
-        }
-        let names = all_of(BTreeSet::from_iter(others.iter().map(|it| &it.database)), usize::MAX);
-        let fact = format!("That node also has a stale replica of {names}");
-
-        // If two databases each have a replica beside the other's primary, neither can go first.
-        let own = PrimaryFirst::of_pod(&self.question.replay(), self.pod);
-        let crossed =
-            own.filter(|own| others.iter().any(|it| it.has_primary_beside(&own.replicas)));
-        Some(match crossed {
-            Some(own) => (
-                format!("{fact}, whose primary shares a node with a replica of {}", own.database),
-                format!("if you can, first keep the replica of {names} from taking over"),
-            ),
-            None => (fact, format!("if you can, first bring back the primary of {names}")),
-        })
+    /// The names of the other databases that have a stale replica here.
+    fn other_databases(&self) -> Option<String> {
+        let others = self.replicas.iter().filter(|(_, down)| !down.has_member(self.pod));
+        let names = BTreeSet::from_iter(others.map(|(_, down)| &down.database));
+        (!names.is_empty()).then(|| all_of(names, usize::MAX))
     }
 }

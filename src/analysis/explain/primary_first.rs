@@ -12,12 +12,13 @@ use super::edit::exists;
 use super::stopped::GonePeers;
 use crate::analysis::replay::Replay;
 use crate::api::operators::CLOUDNATIVE_PG;
-use crate::groups::{Definition, GroupKey, PATRONI, Primary, Rule};
+use crate::framework::describe_node;
+use crate::groups::{Definition, GroupKey, Membership, PATRONI, Primary, Rule};
 use crate::model::{PodKey, Str, all_of};
 use crate::placement::Health;
 use crate::plugins::new_members::claim;
 use crate::safety::{is_gone, is_lost};
-use crate::snapshot::{PodInfo, View};
+use crate::snapshot::{Group, PodInfo, View};
 use crate::steps::{Action, Command, Label, Step, without_changes};
 
 /// The most pods that a sentence names.
@@ -67,8 +68,9 @@ impl PrimaryFirst {
             Some((pod, own))
         }));
         members.sort_by(|(one, _), (other, _)| one.key.cmp(&other.key));
-        let (replica, membership) =
-            members.iter().find(|it| it.1.primary != Primary::Live)?.clone();
+        let is_primary =
+            |(pod, own): &(Arc<PodInfo>, Membership)| is_primary(view, &group, pod, own);
+        let (replica, membership) = members.iter().find(|member| !is_primary(member))?.clone();
         if !group.can_promote_stale(&replica, &membership) {
             return None;
         }
@@ -76,8 +78,9 @@ impl PrimaryFirst {
         let definition = &membership.definition;
         let mut primaries = Vec::new();
         let mut replicas = Vec::new();
-        for (pod, membership) in members {
-            if membership.primary == Primary::Live {
+        for member in &members {
+            let pod = member.0.clone();
+            if is_primary(member) {
                 let is_lost = is_lost(view, &pod);
                 primaries.push(DownPrimary { key: pod.key.clone(), pod: Some(pod), is_lost });
             } else {
@@ -115,14 +118,9 @@ impl PrimaryFirst {
         self.has_replica(pod) || self.primaries.iter().any(|primary| primary.key == pod.key)
     }
 
-    /// Whether a primary is on the node of one of these pods.
-    pub(super) fn has_primary_beside(&self, pods: &[Arc<PodInfo>]) -> bool {
-        pods.iter().any(|pod| self.has_primary_on(&pod.node_name))
-    }
-
-    fn has_primary_on(&self, node: &Str) -> bool {
-        let mut primaries = self.primaries.iter().flat_map(|primary| &primary.pod);
-        !node.is_empty() && primaries.any(|pod| pod.node_name == *node)
+    /// Whether the primary would get no new pod before a replica on another node has started.
+    pub(super) fn awaits_replica_elsewhere(&self, node: &Str) -> bool {
+        self.obstacle.is_some() && self.replicas.iter().all(|replica| replica.node_name != *node)
     }
 
     /// For example `the primary orders-2`.
@@ -157,6 +155,9 @@ impl PrimaryFirst {
             return;
         }
 
+        if node.is_none() {
+            self.put_nodes_of_replicas_last(changes);
+        }
         let others = self.primaries.iter().filter(|other| other.key != pod.key);
         let others = all_of(others.map(|other| &other.key.name), NAMED_MAX);
         for change in changes.iter_mut() {
@@ -178,6 +179,20 @@ impl PrimaryFirst {
                 .steps
                 .push(self.by_manual("for a new pod, continue as the database's manual says"));
         }
+    }
+
+    /// A pending primary may be told to bring back a dead node, on which a replica would start too.
+    fn put_nodes_of_replicas_last(&self, changes: &mut [SuggestedChange]) {
+        for change in changes.iter_mut() {
+            let commands = || change.steps.iter().flat_map(|step| &step.commands);
+            let is_awaited = |node: &Str| commands().any(|it| *it == describe_node(node));
+            if let Some(replica) = self.replicas.iter().find(|it| is_awaited(&it.node_name)) {
+                let pair = format!("{} before {}", replica.key, self.primary());
+                change.add_warning(&format!("this can start {pair}. {STALE}, {LOSS}"));
+                change.starts_stale_replica = true;
+            }
+        }
+        changes.sort_by_key(|change| change.starts_stale_replica);
     }
 
     fn is_lost(&self) -> bool {
@@ -233,11 +248,13 @@ impl PrimaryFirst {
     }
 
     fn what_not_to_do(&self, view: &View<'_>, replica: &PodInfo, node: Option<&Str>) -> String {
+        let primaries = || self.primaries.iter().flat_map(|primary| &primary.pod);
+        let has_primary = |node: &Str| primaries().any(|pod| pod.node_name == *node);
         let is_dead = |node: &Str| view.snapshot().node(node).is_some_and(|it| it.is_not_ready());
         let how = match node {
             _ if replica.terminal => ", so do not delete its pod".to_owned(),
             None => ", so do not help it to get a node".to_owned(),
-            Some(node) if is_dead(node) && !self.has_primary_on(node) => {
+            Some(node) if is_dead(node) && !has_primary(node) => {
                 format!(", so do not restart, taint or delete node {node}")
             }
             Some(_) => String::new(),
@@ -310,6 +327,25 @@ impl DownPrimary {
             earlier.key.name
         ))
     }
+}
+
+/// Whether a label shows that the pod is the primary. CloudNativePG gives a new pod its role only
+/// once it runs. Until then, the label of its claim counts, unless another pod has that role.
+pub(super) fn is_primary(
+    view: &View<'_>,
+    group: &Group,
+    pod: &PodInfo,
+    membership: &Membership,
+) -> bool {
+    if membership.primary == Primary::Live {
+        return true;
+    }
+    let Some(role) = &membership.definition.role else { return false };
+    let mut claims = pod.named_claims().filter_map(|name| claim(pod, name, view));
+    is_cloudnative_pg(&membership.definition)
+        && !pod.labels.contains_key(&role.key)
+        && group.voters().all(|member| member.membership.primary != Primary::Live)
+        && claims.any(|it| it.labels.get(&role.key).is_some_and(|it| role.primary.contains(it)))
 }
 
 fn is_cloudnative_pg(definition: &Definition) -> bool {

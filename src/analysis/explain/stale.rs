@@ -9,11 +9,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::edit::exists;
-use super::primary_first::LOSS;
+use super::primary_first::{LOSS, is_primary};
 use super::{ExplainQuestion, PrimaryFirst, SuggestedChange};
 use crate::api::PodSpec;
 use crate::framework::Framework;
-use crate::groups::{Membership, Primary};
+use crate::groups::Membership;
 use crate::model::{Str, Toleration, any_of, later};
 use crate::placement::Health;
 use crate::plugins::new_members::claim;
@@ -43,7 +43,7 @@ impl StaleReplica {
             let group = view.group(&membership.key);
             let is_down = group.voters().all(|it| Health::of(view, &it.pod, it.node).is_down());
             let is_at_risk = is_down
-                && membership.primary != Primary::Live
+                && !is_primary(view, &group, pod, membership)
                 && group.can_promote_stale(pod, membership)
                 && (pod.has_claims() || has_host_path(view, pod))
                 && may_take_over(view, pod, &group, membership);
@@ -113,7 +113,7 @@ fn member_ahead(
     membership: &Membership,
 ) -> Option<MembersWithNewerWrites> {
     let is_primary =
-        |pod: &PodInfo| view.memberships(pod).iter().any(|it| it.primary == Primary::Live);
+        |pod: &PodInfo| view.memberships(pod).iter().any(|it| is_primary(view, group, pod, it));
     if let Some(primary) = group.pods().find(|pod| is_primary(pod)) {
         let names = format!("the primary {}", primary.key.name);
         return Some(MembersWithNewerWrites { remedy: format!("first bring back {names}"), names });

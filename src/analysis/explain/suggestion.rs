@@ -70,11 +70,14 @@ impl SuggestedChange {
         self.warning = Some(format!("{warning}{other}"));
     }
 
-    /// The steps that a screen shows, with the warning as a risk of the first.
+    /// The steps that a screen shows, with the warning as a risk of the first. The steps for a pod
+    /// that is down are alternatives, so each of them has the risk.
     pub(crate) fn advice(&self) -> Vec<Step> {
         let mut steps = self.steps.iter().cloned();
         let first = steps.next().unwrap_or_else(|| Step::manual(&self.change));
-        [first.adding(Label::Risk, &self.warning)].into_iter().chain(steps).collect()
+        let shared = self.warning.as_ref().filter(|_| self.plugin == HEALTH);
+        let others = steps.map(|step| step.adding(Label::Risk, shared));
+        [first.adding(Label::Risk, &self.warning)].into_iter().chain(others).collect()
     }
 
     /// Whether this change restarts running pods.

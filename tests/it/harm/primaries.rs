@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::case;
 use crate::command::Dump;
-use crate::drains::site::{Disks, site};
+use crate::drains::site::{Disks, cordoned, site};
 use crate::exit_codes::lives::ago;
 
 const LOSS: &str = "it can take over, and these writes are lost";
@@ -56,12 +56,8 @@ fn the_taint_of_the_primarys_node_names_the_replicas_that_it_starts() {
 
     let crossed = site().cloudnative_pg("a1 b1", "c1").zalando("b1 a1", "c1").dump;
     let answer = dead(crossed, &["a1", "b1"]).ask("why shop/orders-1");
-    answer.says("Fix: If you can, first keep the replica of shop/wiki from taking over");
-    answer.says(&taint("a1")).omits("first bring back");
-
-    let in_a_row = site().cloudnative_pg("a1 a1", "c1").zalando("b1 a1", "c1").dump;
-    let answer = dead(in_a_row, &["a1", "b1"]).ask("why shop/orders-1");
     answer.says("Fix: If you can, first bring back the primary of shop/wiki").says(&taint("a1"));
+    answer.says("stop one of the replicas from taking over");
 }
 
 #[test]
@@ -78,7 +74,8 @@ fn without_labels_the_member_whose_node_failed_last_comes_first() {
         })
     };
     let dump = failed([8, 180]);
-    dump.ask("why shop/wiki-1").says("First bring back wiki-0").says(LOSS).says(&taint("b1"));
+    dump.ask("why shop/wiki-1").says("First bring back wiki-0").says(&taint("b1"));
+    dump.ask("why shop/wiki-1").says("Steps 1 and 2: wiki-1 may lack the writes").says(LOSS);
     dump.ask("why shop/wiki-0").says(&taint("a1")).omits(LOSS);
     dump.ask("audit").says(LOSS);
     failed([8, 8]).ask("why shop/wiki-1").says(&taint("b1")).omits(LOSS);
@@ -114,7 +111,7 @@ fn no_taint_erases_the_label_of_a_primary_that_cannot_start_elsewhere() {
 fn a_neighbour_of_such_a_primary_gets_the_taint_only_if_it_can_move_and_its_database_is_down() {
     let tied = || site("a1 b1 c1", Disks::Local).zalando("a1 b1", "c1");
     let web = dead(tied().deployment("web", "a1").dump, &["a1", "b1"]);
-    web.ask("why shop/web-5d8f-x0").says("reaches the volume of shop/wiki-0").omits(&taint("a1"));
+    web.ask("why shop/web-5d8f-x0").says("because that deletes shop/wiki-0").omits(&taint("a1"));
 
     let both = dead(tied().cloudnative_pg("a1 b1", "c1").dump, &["a1", "b1"]);
     both.ask("why shop/orders-1").omits(&taint("a1"));
@@ -168,6 +165,28 @@ fn a_pod_that_has_ended_or_is_gone_keeps_its_role() {
 }
 
 #[test]
+fn the_claim_shows_the_primary_until_its_new_pod_has_a_label() {
+    let site = |disks| site("a1 b1 c1", disks);
+    let unlabelled = |dump: Dump| {
+        dump.with("Pod", |pod| {
+            if pod["status"]["phase"] == "Pending" {
+                pod["metadata"]["labels"].as_object_mut().unwrap().remove("cnpg.io/instanceRole");
+            }
+        })
+    };
+    let both = unlabelled(site(Disks::Local).cloudnative_pg("a1:pending b1:pending", "c1").dump);
+    let both = cordoned(cordoned(both, "a1", 5), "b1", 5);
+    both.ask("why shop/orders-2").says("First bring back the primary orders-1").omits("Run:");
+    both.ask("why shop/orders-1").says("kubectl uncordon a1").omits("First bring back");
+
+    let moved = unlabelled(site(Disks::Network).cloudnative_pg("a1:pending b1", "c1").dump);
+    let taints = json!([{"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}]);
+    let moved = dead(moved, &["b1"]).set("b1", "spec.taints", taints);
+    let answer = cordoned(cordoned(moved, "a1", 5), "c1", 5).ask("why shop/orders-1");
+    answer.says("Fix: Uncordon");
+}
+
+#[test]
 fn forecasts_and_shared_cards_keep_the_order_too() {
     let order = "a replica that starts before the primary can lose writes";
     let dump = case("stale-two-hosts");
@@ -209,7 +228,12 @@ fn a_primary_that_cannot_return_leads_to_the_manual() {
         (dead(in_order, &["a1", "b1"]), ["wiki-0", "wiki-1"], "after the replica wiki-0 is ready"),
     ] {
         for line in pods.map(|pod| format!("why shop/{pod}")).iter().chain([&"audit".to_owned()]) {
-            dump.ask(line).says(cause).says("https://").omits(&taint("b1"));
+            let answer = dump.ask(line);
+            answer.says(cause).says("https://").omits(&taint("b1"));
+            // Only CloudNativePG keeps the role once the pod of the primary is deleted.
+            if pods[0] == "wiki-0" {
+                answer.omits(&taint("a1"));
+            }
         }
     }
 }
