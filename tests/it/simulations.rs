@@ -41,7 +41,7 @@ const DECISIONS: [(&str, &str); 7] = [
     ("openb", "17fe090234bef1b0"),
     ("quickstart", "8113672afb239a3e"),
     ("sts-zonal-pv-corner", "e6bdafa23c020257"),
-    ("three-zones-skewed", "b19729fedebbf32b"),
+    ("three-zones-skewed", "48f5f750c834840e"),
     ("two-zones", "07970deef487425b"),
     ("vitess-750", "4101f33fb6a042e0"),
 ];

@@ -90,7 +90,7 @@ fn each_command_derives_the_pods_of_operators_or_names_them() {
     for flag in ["--snapshot", "--manifests"] {
         check(&format!("{flag} operator.yaml"), 0, &["✓ default/pg-1"]);
     }
-    check("what-if lose zone=a --snapshot operator.yaml", 0, &["and 4 more"]);
+    check("what-if lose zone=a --snapshot operator.yaml", 0, &["and 3 more"]);
     check("--snapshot healthy.json --snapshot pg.yaml", 0, &["no pods of Cluster default/pg-"]);
 
     let other = "{apiVersion: example.com/v1, kind: FooDB, metadata: {name: x}, spec: {size: 3}}";

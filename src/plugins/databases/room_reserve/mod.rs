@@ -97,7 +97,11 @@ impl SetPlugin for RoomReserve {
             is_scarce = true;
             candidates.avoid(Scarcity::SmallDomain, |node| level.places_at(node) <= level.small);
         }
-        if let Some(disks) = &room.disks {
+        // A pod without requests fits on a full host, where it would starve. Only the scores for
+        // load keep it away from there, so a small disk on that host must not overrule them.
+        let requests = &pod.template.usage.requested;
+        let has_requests = requests.milli_cpu > 0 || requests.memory > 0;
+        if has_requests && let Some(disks) = &room.disks {
             candidates.avoid_more(Scarcity::LargeDisk, |node| disks.smallest[node.index()]);
         }
         // A large member needs all its room on one node. If a zone has only one such node left, a
@@ -116,8 +120,7 @@ impl SetPlugin for RoomReserve {
         // Avoid hosts on which the pod wastes room: if it takes the last volume attachment of a
         // large host, no member can use the CPU there. Without requests, the waste cannot be
         // computed.
-        let requests = &pod.template.usage.requested;
-        if is_scarce && (requests.milli_cpu > 0 || requests.memory > 0) {
+        if is_scarce && has_requests {
             let places = |node, taken: &Amounts| room.places(node, &demand.typical, taken);
             let lost = |node| places(node, &Amounts::default()) - places(node, &demand.own);
             candidates.avoid_more(Scarcity::StrandedRoom, lost);

@@ -117,7 +117,10 @@ fn of_postgresql(zones: &[u32], load: u32, size: usize) -> Cluster {
 
 #[test]
 fn a_host_weighs_more_than_a_zone() {
-    let cluster = of_postgresql(&[3, 1], 0, 4);
+    // Small members leave plenty of room, so only the margin decides.
+    let mut cluster = of_postgresql(&[3, 1], 0, 4);
+    cluster.databases[0].cpu = 250;
+    cluster.databases[0].memory = 1_000;
     assert_eq!(domains(&place(&cluster, "quorate", "host-first")[0], 2), 4);
 }
 
